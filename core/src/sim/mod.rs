@@ -28,34 +28,25 @@ mod drivers;
 mod machines;
 mod model;
 mod observers;
+mod paths;
 mod platforms;
 mod processes;
 mod support;
 pub mod world;
 
-pub use clients::terminal::{TermKind, TermLine};
-pub use clients::workload::Workload;
-pub use clients::{app, client, form, slot_move, terminal, workload};
-pub use compat::setup::{NodeSetup, Setup};
-pub use compat::{marks, sentinels, setup, versions};
-pub use drivers::scenario::Scenario;
-pub use drivers::testbed::Testbed;
-pub use drivers::timeline::Timeline;
-pub use drivers::{scenario, sweep, testbed, timeline};
-pub use machines::disk::{ChangeKind, DurableChange, Unsynced};
-pub use machines::trace::{Life, TraceKind, TraceRecord};
-pub use machines::{disk, net, tcp, trace};
-pub use model::fault::{
+pub use paths::*;
+
+pub use disk::{ChangeKind, DurableChange, Unsynced};
+pub use fault::{
     Action, ActionRecord, Delay, Direction, EioOn, Fault, FaultEntry, Link, Scope, Shape, Target,
 };
-pub use model::{fault, files, machine};
-pub use observers::view::WorldView;
-pub use observers::{calls, check, ledger, obstacle, users, view};
-#[cfg(feature = "kubernetes")]
-#[doc(hidden)]
-pub use platforms::kubernetes;
-pub use processes::program::ProgramKind;
-pub use processes::{memory, nodes, process, program, size, startup, supervisor, zones};
-pub use support::{chunks, histogram};
+pub use program::ProgramKind;
+pub use scenario::Scenario;
+pub use setup::{NodeSetup, Setup};
+pub use terminal::{TermKind, TermLine};
+pub use testbed::Testbed;
+pub use timeline::Timeline;
+pub use trace::{Life, TraceKind, TraceRecord};
+pub use view::WorldView;
+pub use workload::Workload;
 pub use world::{Progress, Step, StepKind, World};
-pub use world::{handover, recorder};

@@ -7,8 +7,9 @@
 use crate::config::Config;
 use crate::host::NetError;
 use crate::resp::{Decoder, Value, show_requests};
-use crate::sim::clients::app::App;
-use crate::sim::clients::form::{Formation, FormationStatus, Former, Host};
+use crate::sim::clients::app::{App, Apps};
+use crate::sim::clients::form::{FormationStatus, Former, Host};
+use crate::sim::clients::signs::Sign;
 use crate::sim::clients::slot_move::Mover;
 use crate::sim::clients::terminal::{Answer, TermLine, Terminal};
 use crate::sim::clients::workload::Load;
@@ -16,11 +17,13 @@ use crate::sim::compat::setup::NodeSetup;
 use crate::sim::machines::net::{Net, Owner};
 use crate::sim::machines::queue::{ConnRef, Ev, Sched};
 use crate::sim::machines::trace::{Tag, TraceKind, cut};
-use crate::sim::model::fault::{Action, Target};
-use crate::sim::observers::calls::Sign;
+use crate::sim::model::deployment::Formation;
+use crate::sim::model::op::{CLIENTS_MAX, Target};
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
+use crate::sim::processes::size::Sizes;
 use crate::sim::support::chunks::Chunks;
-use crate::sim::world::World;
+use std::mem::ManuallyDrop;
 use std::rc::Rc;
 
 /// How many replies a plain client keeps for its owner.
@@ -281,24 +284,109 @@ impl Client {
     }
 }
 
-impl World {
+/// All clients of a world. A client keeps its number and its host for the whole run.
+#[derive(Clone, Default)]
+pub(crate) struct Clients {
+    /// The world drops these: see its `Drop`.
+    pub all: ManuallyDrop<Vec<Client>>,
+    pub apps: Apps,
+    /// The operator that forms a cluster.
+    pub former: Option<u32>,
+    /// Whether workloads keep their operations.
+    pub(super) recording_history: bool,
+}
+
+impl Clients {
+    /// Passes an event to a client.
+    pub fn dispatch(&mut self, hosts: &mut Hosts, client: u32, event: ClientEvent) {
+        let Some(Client { link, kind, .. }) = self.all.get_mut(client as usize) else { return };
+        match kind {
+            Kind::Former(former) => former.look_up(&hosts.procs),
+            Kind::Terminal(terminal) => terminal.look_up(&hosts.procs),
+            Kind::App(_) if matches!(event, ClientEvent::Timer) => return self.app_timer(hosts, client),
+            Kind::App(_) => return,
+            _ => {}
+        }
+        kind.on(&mut Io { s: &mut hosts.s, net: &mut hosts.net, link }, event);
+    }
+
+    pub(crate) fn client_numbered(&self, client: u32) -> Result<(), String> {
+        if (client as usize) < self.all.len() {
+            Ok(())
+        } else {
+            Err(format!("there is no client {client}; add one first"))
+        }
+    }
+
+    pub(crate) fn terminal_numbered(&self, client: u32) -> Result<(), String> {
+        let is_terminal = self.all.get(client as usize).is_some_and(Client::is_terminal);
+        if is_terminal { Ok(()) } else { Err(format!("there is no terminal {client}; open one first")) }
+    }
+
+    pub fn check_capacity(&self) -> Result<(), String> {
+        if self.all.len() < CLIENTS_MAX {
+            return Ok(());
+        }
+        Err(format!("a simulation can have at most {CLIENTS_MAX} clients"))
+    }
+
+    /// Tells terminals that a node has another address or port.
+    pub fn move_terminals(&mut self, old: &(String, u16), new: &(String, u16)) {
+        for client in &mut *self.all {
+            if let Kind::Terminal(terminal) = &mut client.kind {
+                terminal.node_moved(old, new);
+            }
+        }
+    }
+
+    pub(crate) fn update_terminals(&mut self, address: &(String, u16), is_there: bool) {
+        for client in &mut *self.all {
+            if let Kind::Terminal(terminal) = &mut client.kind {
+                terminal.node_is_there(address, is_there);
+            }
+        }
+    }
+
+    /// Throws away what clients have printed and received and nobody has taken.
+    pub fn forget_output(&mut self) {
+        for client in 0..self.all.len() as u32 {
+            self.take_terminal_output(client);
+            self.take_replies(client);
+        }
+    }
+
     /// Returns true if a terminal's server is at work on a declared size, as in SAVE or a fork. redis-cli waits for that.
-    pub(crate) fn waits_for_long_work(&self, client: u32) -> bool {
-        let Client { kind: Kind::Terminal(_), link, .. } = &self.clients[client as usize] else {
+    pub fn waits_for_long_work(&self, hosts: &Hosts, sizes: &Sizes, client: u32) -> bool {
+        let Client { kind: Kind::Terminal(_), link, .. } = &self.all[client as usize] else {
             return false;
         };
-        let host = link.conn.filter(|_| self.has_declared_size()).and_then(|conn| self.net.host_at(conn, 1));
-        host.and_then(|host| self.procs.get(host as usize)).is_some_and(|process| {
-            process.life == crate::sim::machines::trace::Life::Running
-                && (self.s.now_us < process.busy_until_us || process.stalled())
+        let host =
+            link.conn.filter(|_| sizes.has_declared_size()).and_then(|conn| hosts.net.host_at(conn, 1));
+        host.and_then(|host| hosts.procs.get(host as usize)).is_some_and(|process| {
+            process.life == crate::sim::model::observation::Life::Running
+                && (hosts.s.now_us < process.busy_until_us || process.stalled())
         })
     }
 
-    pub(crate) fn add_client(&mut self, name: String, kind: Kind) -> u32 {
-        let client = self.clients.len() as u32;
+    /// Returns the connection that a client's end stands for.
+    #[inline]
+    pub fn connection_of(&self, owner: Owner) -> Option<ConnRef> {
+        match owner {
+            Owner::Client(client) => self.all[client as usize].link.conn,
+            Owner::Load { client, conn } => match &self.all[client as usize].kind {
+                Kind::Load(load) => load.connection(conn),
+                _ => None,
+            },
+            Owner::App { client, socket, .. } => self.app_connection(client, socket),
+            Owner::Node(_) | Owner::HealthCheck | Owner::Task { .. } | Owner::Kernel => None,
+        }
+    }
+
+    pub fn add_client(&mut self, hosts: &mut Hosts, name: String, kind: Kind) -> u32 {
+        let client = self.all.len() as u32;
         let ip = format!("10.1.{}.{}", client / 250, client % 250 + 1);
-        self.s.trace.name_host(&name);
-        let host = self.net.add_host(name, ip);
+        hosts.s.trace.name_host(&name);
+        let host = hosts.net.add_host(name, ip);
         let link = Endpoint {
             client,
             caller: client,
@@ -311,31 +399,31 @@ impl World {
             signs: Vec::new(),
             is_tapped: matches!(kind, Kind::Terminal(_)),
         };
-        self.clients.push(Client { link, kind });
+        self.all.push(Client { link, kind });
         client
     }
 
     /// What a client can do.
-    pub(crate) fn io(&mut self, client: u32) -> Io<'_> {
-        Io { s: &mut self.s, net: &mut self.net, link: &mut self.clients[client as usize].link }
+    pub fn io<'a>(&'a mut self, hosts: &'a mut Hosts, client: u32) -> Io<'a> {
+        Io { s: &mut hosts.s, net: &mut hosts.net, link: &mut self.all[client as usize].link }
     }
 
-    pub(crate) fn add_plain_client(&mut self, name: String) -> u32 {
-        self.add_client(name, Kind::Plain(Plain::default()))
+    pub fn add_plain_client(&mut self, hosts: &mut Hosts, name: String) -> u32 {
+        self.add_client(hosts, name, Kind::Plain(Plain::default()))
     }
 
-    pub(crate) fn add_terminal(&mut self, target: &Target) -> u32 {
+    pub fn add_terminal(&mut self, hosts: &mut Hosts, target: &Target) -> u32 {
         let address = |p: &Process| (p.ip.clone(), p.port);
         let own = match target {
-            Target::Node(name) => self.procs.iter().find(|p| &p.name == name).map(address),
+            Target::Node(name) => hosts.procs.iter().find(|p| &p.name == name).map(address),
             Target::Cluster => None,
         };
-        let terminal = Terminal::new(own, self.data_procs().map(address).collect());
-        let name = format!("terminal-{}", self.clients.len());
-        self.add_client(name, Kind::Terminal(Box::new(terminal)))
+        let terminal = Terminal::new(own, hosts.data_procs().map(address).collect());
+        let name = format!("terminal-{}", self.all.len());
+        self.add_client(hosts, name, Kind::Terminal(Box::new(terminal)))
     }
 
-    pub(crate) fn begin_formation(&mut self, formation: Formation) {
+    pub fn add_former(&mut self, hosts: &mut Hosts, formation: Formation, has_pods: bool) -> u32 {
         let host = |(index, (process, node)): (usize, (&Process, &NodeSetup))| Host {
             index,
             name: process.name.clone(),
@@ -344,136 +432,81 @@ impl World {
             bus_port: process.bus_port,
             password: Config::parse(&node.conf).ok().and_then(|config| config.requirepass),
         };
-        let hosts = self.procs.iter().zip(&self.setup.nodes).enumerate().map(host).collect();
-        let former = Former::new(formation, hosts, self.has_pods());
-        let client = self.add_client("operator".to_string(), Kind::Former(Box::new(former)));
+        let members = hosts.procs.iter().zip(&hosts.setup.nodes).enumerate().map(host).collect();
+        let former = Former::new(formation, members, has_pods);
+        let client = self.add_client(hosts, "operator".to_string(), Kind::Former(Box::new(former)));
         self.former = Some(client);
-        self.client_event(client, ClientEvent::Timer);
+        client
     }
 
-    /// How far the forming of the cluster is; `None` if the setup asks for none.
     pub fn formation(&self) -> Option<FormationStatus> {
-        match &self.clients.get(self.former? as usize)?.kind {
+        match &self.all.get(self.former? as usize)?.kind {
             Kind::Former(former) => Some(former.status()),
             _ => None,
         }
     }
 
-    /// Opens a terminal; the number is for [`World::type_line`] and [`World::take_terminal_output`].
-    ///
-    /// # Errors
-    /// If there is no such node.
-    pub fn terminal(&mut self, target: Target) -> Result<u32, String> {
-        let made = self.act(Action::OpenTerminal { target })?;
-        made.ok_or_else(|| "no terminal was created".to_string())
-    }
-
-    /// Types a line into a terminal and presses Enter. A line typed while a command runs waits for its turn.
-    ///
-    /// # Errors
-    /// If there is no such terminal, or the line is too long.
-    pub fn type_line(&mut self, terminal: u32, line: &str) -> Result<(), String> {
-        self.act(Action::TypeLine { terminal, line: line.to_string() }).map(|_| ())
-    }
-
     fn terminal_of(&self, client: u32) -> Option<&Terminal> {
-        match &self.clients.get(client as usize)?.kind {
+        match &self.all.get(client as usize)?.kind {
             Kind::Terminal(terminal) => Some(terminal),
             _ => None,
         }
     }
 
-    /// What a terminal has printed since the last call.
     pub fn take_terminal_output(&mut self, terminal: u32) -> Vec<TermLine> {
-        match self.clients.get_mut(terminal as usize).map(|c| &mut c.kind) {
+        match self.all.get_mut(terminal as usize).map(|c| &mut c.kind) {
             Some(Kind::Terminal(terminal)) => terminal.take_output(),
             _ => Vec::new(),
         }
     }
 
-    /// What came back for the last line that a terminal took, whether its output was taken or not.
     pub fn terminal_answer(&self, terminal: u32) -> Option<Answer> {
         self.terminal_of(terminal).map(|t| t.answer().clone())
     }
 
-    /// What stands before the cursor of a terminal: `10.0.0.1:7001> `, `not connected> `.
     pub fn terminal_prompt(&self, terminal: u32) -> String {
         self.terminal_of(terminal).map(Terminal::prompt).unwrap_or_default()
     }
 
-    /// Whether a terminal waits for a reply, or has lines that wait.
     pub fn terminal_busy(&self, terminal: u32) -> bool {
         self.terminal_of(terminal).is_some_and(Terminal::busy)
     }
 
-    /// The node that a terminal is connected to or was last, by address `ip:port`.
     pub fn terminal_address(&self, terminal: u32) -> Option<String> {
         self.terminal_of(terminal).map(Terminal::address)
     }
 
-    /// Adds a plain client on a host of its own.
-    ///
-    /// # Errors
-    /// If the name is taken.
-    pub fn client(&mut self, name: &str) -> Result<u32, String> {
-        self.act(Action::AddClient { name: name.to_string() })?
-            .ok_or_else(|| "no client was created".to_string())
-    }
-
-    /// Connects a plain client to a node's RESP port, in place of the connection it has.
-    ///
-    /// # Errors
-    /// If there is no such client or node.
-    pub fn connect(&mut self, client: u32, node: &str) -> Result<(), String> {
-        self.act(Action::Connect { client, node: node.to_string() }).map(|_| ())
-    }
-
-    /// Sends bytes over a plain client's connection.
-    ///
-    /// # Errors
-    /// If there is no such client.
-    pub fn send(&mut self, client: u32, bytes: &[u8]) -> Result<(), String> {
-        self.act(Action::Send { client, bytes: bytes.to_vec() }).map(|_| ())
-    }
-
-    /// The replies that a plain client has received since the last call.
     pub fn take_replies(&mut self, client: u32) -> Vec<Value> {
-        match self.clients.get_mut(client as usize).map(|c| &mut c.kind) {
+        match self.all.get_mut(client as usize).map(|c| &mut c.kind) {
             Some(Kind::Plain(plain)) => plain.replies.drain(),
             _ => Vec::new(),
         }
     }
 
-    /// Has a plain client keep the bytes that it receives from now on, in place of the replies that they are: for who hands them on to a
-    /// client library. Never changes the run.
     pub fn keep_bytes(&mut self, client: u32) {
-        if let Some(Kind::Plain(plain)) = self.clients.get_mut(client as usize).map(|c| &mut c.kind) {
+        if let Some(Kind::Plain(plain)) = self.all.get_mut(client as usize).map(|c| &mut c.kind) {
             plain.bytes.get_or_insert_default();
         }
     }
 
-    /// Whether a client's connection stands.
     pub fn client_connected(&self, client: u32) -> bool {
-        self.clients.get(client as usize).is_some_and(|c| c.link.up)
+        self.all.get(client as usize).is_some_and(|c| c.link.up)
     }
 
-    /// Whether such a client has received bytes since they were taken last.
     pub fn has_bytes(&self, client: u32) -> bool {
-        let kind = self.clients.get(client as usize).map(|c| &c.kind);
+        let kind = self.all.get(client as usize).map(|c| &c.kind);
         matches!(kind, Some(Kind::Plain(Plain { bytes: Some(bytes), .. })) if !bytes.is_empty())
     }
 
-    /// The bytes that such a client has received since the last call.
     pub fn take_bytes(&mut self, client: u32) -> Vec<u8> {
-        match self.clients.get_mut(client as usize).map(|c| &mut c.kind) {
+        match self.all.get_mut(client as usize).map(|c| &mut c.kind) {
             Some(Kind::Plain(plain)) => plain.bytes.as_mut().map(std::mem::take).unwrap_or_default(),
             _ => Vec::new(),
         }
     }
 
-    /// How a plain client's connection ended, if it has.
     pub fn client_ended(&self, client: u32) -> Option<NetError> {
-        match &self.clients.get(client as usize)?.kind {
+        match &self.all.get(client as usize)?.kind {
             Kind::Plain(plain) => plain.ended,
             _ => None,
         }

@@ -14,13 +14,10 @@
 
 use crate::resp::Value;
 use crate::sim::clients::client::{ClientEvent, Io};
+use crate::sim::model::deployment::{Formation, SLOT_COUNT};
 use crate::sim::processes::process::Process;
-use crate::store::slot::SLOTS;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use std::collections::VecDeque;
-
-/// How many slots a cluster has.
-const SLOT_COUNT: u32 = SLOTS as u32;
 /// A node that does not answer is asked again after this, in microseconds.
 const RETRY_US: u64 = 100_000;
 /// No answer after this counts as none, in microseconds.
@@ -33,42 +30,6 @@ const FAILURE_COUNT_MAX: u32 = 10_000;
 const POD_FAILURE_COUNT_MAX: u32 = 600;
 /// What CLUSTER REPLICATE says if the master has become a replica, and if the replica has become a master with slots or keys.
 const ROLES_CHANGED: [&str; 2] = ["I can only replicate a master", "the node must be empty"];
-
-/// One shard to be: a master and its replicas.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Shard {
-    /// The names of its nodes, the master first.
-    pub nodes: Vec<String>,
-    /// Its slots, first and last.
-    pub slots: (u16, u16),
-}
-
-/// The cluster that is to be formed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Formation {
-    /// Its shards.
-    pub shards: Vec<Shard>,
-    /// Whether it was formed before the world begins, so that each node finds all others in its nodes.conf.
-    #[serde(default)]
-    pub formed: bool,
-}
-
-impl Formation {
-    /// Shards with equal shares of the slots, cut as redis-cli cuts them.
-    pub fn even(shards: Vec<Vec<String>>) -> Formation {
-        let count = shards.len().max(1) as u32;
-        let mut first = 0;
-        let mut made = Vec::new();
-        for (i, nodes) in (0u32..).zip(shards) {
-            // lround(cursor + share - 1), in whole numbers: rounds half away from zero.
-            let last = ((i + 1) * SLOT_COUNT * 2 + count) / (count * 2) - 1;
-            let last = if i + 1 == count { SLOT_COUNT - 1 } else { last.max(first) };
-            made.push(Shard { nodes, slots: (first as u16, last.min(SLOT_COUNT - 1) as u16) });
-            first = last + 1;
-        }
-        Formation { shards: made, formed: false }
-    }
-}
 
 /// How far the forming is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -1,6 +1,7 @@
 //! How a setup carries a Kubernetes manifest. [`Setup`] cannot grow, so the manifest is a comment in the configuration of its first node.
 
 use crate::sim::compat::setup::Setup;
+use crate::sim::model::deployment::{Addresses, Options};
 
 /// The line before a manifest. The options follow.
 pub const MARK: &str = "# vitrine-kubernetes:";
@@ -8,41 +9,6 @@ pub const MARK: &str = "# vitrine-kubernetes:";
 pub const ACCEPT_GAPS: &str = "# vitrine: accept gaps";
 /// What each line of the manifest begins with.
 const LINE_MARK: &str = "#|";
-
-/// Which address a recreated pod gets.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Addresses {
-    /// Sometimes one that another pod had, and otherwise a new one.
-    #[default]
-    Mixed,
-    /// Always a new one.
-    Fresh,
-    /// One that another pod had, if any is free.
-    Reused,
-}
-
-impl Addresses {
-    /// Its word in a scenario; `None` for the default.
-    pub fn word(self) -> Option<&'static str> {
-        [None, Some("fresh"), Some("reused")][self as usize]
-    }
-
-    /// The inverse of [`Addresses::word`].
-    pub fn of_word(word: Option<&str>) -> Addresses {
-        [Addresses::Fresh, Addresses::Reused].into_iter().find(|it| it.word() == word).unwrap_or_default()
-    }
-}
-
-/// What a manifest does not say about its cluster.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Options {
-    /// The number of machines. By default there are 3, or one more than anti-affinity needs.
-    pub machines: Option<u8>,
-    /// Which address a recreated pod gets.
-    pub addresses: Addresses,
-}
 
 /// Returns the comment that carries a manifest.
 pub fn carry(manifest: &str, options: Options) -> String {

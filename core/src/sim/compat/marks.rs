@@ -6,13 +6,10 @@
 //! The released actions cannot grow, so an action that changes only such a property carries the mark in its field `conf`. Read that field
 //! with [`Action::written_conf`], which is `None` for these.
 
-use crate::sim::compat::setup::CONF_PATH;
-use crate::sim::drivers::scenario::nearest;
-use crate::sim::model::fault::Action;
 use crate::sim::model::machine::{Machine, MachinePart};
-use crate::sim::observers::ledger::End;
-use crate::sim::processes::process::Process;
+use crate::sim::model::op::Action;
 use crate::sim::processes::startup;
+use crate::sim::support::text::nearest;
 use crate::version::Version;
 
 /// A kind of mark.
@@ -26,7 +23,7 @@ pub(crate) enum Mark {
 
 impl Mark {
     /// In the order in which they end a configuration.
-    const ALL: [Mark; 5] = [
+    pub(crate) const ALL: [Mark; 5] = [
         Mark::Startup,
         Mark::Machine(MachinePart::Size),
         Mark::Machine(MachinePart::Host),
@@ -164,87 +161,6 @@ impl Action {
             Action::WriteConf { conf, .. } => Some(conf),
             Action::AddNode { node } => node.conf.as_mut(),
             _ => None,
-        }
-    }
-}
-
-/// What a configuration file that has changed can do to what its host remembers.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MarkChange {
-    /// The user wrote the file, so its marks apply.
-    Chosen,
-    /// The host's properties stay. A misspelled mark stays too, and stops the next start.
-    Incidental,
-    /// The host's properties stay, whatever has become of the marks.
-    Damaged,
-}
-
-impl MarkChange {
-    pub fn of(how: &End) -> MarkChange {
-        match how {
-            End::Conf | End::Installed(_) => MarkChange::Chosen,
-            End::Uploaded { path } if crate::sim::machines::disk::same_file(path, CONF_PATH) => {
-                MarkChange::Chosen
-            }
-            End::Flipped | End::Power(_) => MarkChange::Damaged,
-            _ => MarkChange::Incidental,
-        }
-    }
-}
-
-/// What the marks of a configuration say, or what a host remembers.
-#[derive(Clone, PartialEq)]
-struct Properties {
-    startup: Vec<String>,
-    version: Option<Version>,
-    machine: Machine,
-}
-
-impl Properties {
-    /// Returns these properties with one replaced by its mark, if the configuration has one.
-    fn with(&self, mark: Mark, conf: &str) -> Option<Result<Properties, String>> {
-        let (words, mut named) = (mark.last_words(conf)?, self.clone());
-        let read = match mark {
-            Mark::Startup => {
-                named.startup = startup::marked_in(conf);
-                Ok(())
-            }
-            Mark::Machine(part) => named.machine.read(part, conf),
-            Mark::Version => words.and_then(str::parse).map(|version| named.version = Some(version)),
-        };
-        Some(read.map(|()| named))
-    }
-
-    fn line(&self, mark: Mark) -> Option<String> {
-        match mark {
-            Mark::Startup => self.startup.iter().map(|it| mark.line(it)).reduce(|all, it| all + "\n" + &it),
-            Mark::Machine(part) => self.machine.comment(part),
-            Mark::Version => self.version.map(Version::mark),
-        }
-    }
-}
-
-impl Process {
-    /// Makes its configuration file and what its host remembers agree.
-    pub fn keep_marks(&mut self, change: MarkChange) {
-        let Some(file) = self.disk.read_file(CONF_PATH) else { return };
-        let before = String::from_utf8_lossy(&file);
-        let mut conf = before.clone();
-        let startup = self.startup_marks().to_vec();
-        let mut kept = Properties { startup, version: self.installed, machine: self.machine };
-        for mark in Mark::ALL {
-            // An edit of a file does not change how its container is started.
-            let is_chosen = change == MarkChange::Chosen && mark != Mark::Startup;
-            match (kept.with(mark, &conf), kept.line(mark)) {
-                (None, None) => {}
-                (Some(Ok(named)), _) if is_chosen || named == kept => kept = named,
-                (Some(Err(_)), line) if change != MarkChange::Damaged || line.is_none() => {}
-                (_, line) => conf = mark.write(&conf, line.as_deref()).into(),
-            }
-        }
-        (self.installed, self.machine) = (kept.version, kept.machine);
-        if conf != before {
-            self.disk.preload(CONF_PATH, conf.as_bytes());
         }
     }
 }

@@ -1,11 +1,9 @@
 //! Sentinels in a world: how a setup gets them, and what they believe.
 
 use crate::config::{Config, SENTINEL_PORT};
-use crate::node::Node;
-use crate::sentinel::view::{MasterView, Place, SentinelView};
+use crate::sentinel::view::Place;
 use crate::sim::compat::setup::{NodeSetup, Setup};
-use crate::sim::processes::program::{ProgramKind, Running};
-use crate::sim::world::World;
+use crate::sim::model::program::ProgramKind;
 use sha1::{Digest, Sha1};
 
 /// The first line of a Sentinel's configuration in a world: see [`ProgramKind::of_conf`].
@@ -120,38 +118,5 @@ impl Setup {
     /// The nodes that are Sentinels.
     pub fn sentinels(&self) -> impl Iterator<Item = &NodeSetup> {
         self.nodes.iter().filter(|node| node.program() == ProgramKind::Sentinel)
-    }
-}
-
-impl World {
-    /// The numbers of the nodes that are Sentinels, running or not.
-    pub fn sentinels(&self) -> impl Iterator<Item = u32> {
-        self.present().filter(|(_, process)| process.kind == ProgramKind::Sentinel).map(|(index, _)| index)
-    }
-
-    /// The node of a Sentinel whose process is there, for its configuration and its clients.
-    pub fn sentinel_node(&self, index: u32) -> Option<&Node> {
-        match &self.procs.get(index as usize)?.program {
-            Some(Running::Sentinel(node)) => Some(node),
-            _ => None,
-        }
-    }
-
-    /// What a Sentinel believes; `None` while its process is not there.
-    pub fn sentinel_view(&self, index: u32) -> Option<SentinelView> {
-        Some(self.sentinel_node(index)?.sentinel()?.view(self.clocks_of(index).wall_ms()))
-    }
-
-    /// What a Sentinel believes of the master of a name, or of its first master.
-    pub fn sentinel_belief(&self, index: u32, name: Option<&str>) -> Option<MasterView> {
-        self.sentinel_view(index)?
-            .masters
-            .into_iter()
-            .find(|master| name.is_none_or(|name| name == master.name))
-    }
-
-    /// The node that is at a place which a Sentinel names.
-    pub fn node_at_place(&self, (ip, port): &Place) -> Option<u32> {
-        self.node_of_address(ip, *port).filter(|&node| self.procs[node as usize].port == *port)
     }
 }

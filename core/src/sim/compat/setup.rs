@@ -2,21 +2,11 @@
 
 use crate::config::Config;
 use crate::cost::CpuCosts;
-use crate::sim::clients::form::Formation;
-use crate::sim::machines::disk::DiskSetup;
-use crate::sim::machines::net::NetSetup;
-use crate::sim::processes::program::ProgramKind;
+use crate::sim::model::deployment::{Formation, NAME_LEN_MAX, NODES_MAX, is_shared};
+use crate::sim::model::hardware::{DiskSetup, NetSetup};
+use crate::sim::model::program::ProgramKind;
 use serde::{Deserialize, Serialize};
 use vitrine_collections::{OrdMap, OrdSet};
-
-/// How many nodes a world can have.
-pub const NODES_MAX: usize = 4096;
-
-/// The longest name of a node, in bytes.
-pub const NAME_LEN_MAX: usize = 64;
-
-/// Where the configuration file of a node lies on its disk.
-pub const CONF_PATH: &str = "/etc/redis.conf";
 
 /// One node of a world: a host with an address, a disk, and a redis.conf on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -73,12 +63,6 @@ pub fn shard_name(index: usize) -> String {
         Ok(i @ 0..=25) => char::from(b'A' + i).to_string(),
         _ => format!("S{:03}", index + 1),
     }
-}
-
-/// Whether several nodes can have this address, each with another port: the loopback addresses, as when all servers run on one machine.
-/// Their hosts are apart even so, and fail one by one. Some worlds can share every address in this way: see [`Setup::may_share`].
-pub(crate) fn is_shared(ip: &str) -> bool {
-    ip.starts_with("127.") || ip == "::1"
 }
 
 fn node_name(shard: usize, member: usize) -> String {
@@ -191,6 +175,18 @@ impl Setup {
             program.must_hold_data(member)?;
         }
         Ok(())
+    }
+}
+
+impl Setup {
+    /// Drops the nodes whose names are not wanted, also from the plan of the shards.
+    pub fn keep_nodes(&mut self, is_wanted: impl Fn(&str) -> bool) {
+        self.nodes.retain(|node| is_wanted(&node.name));
+        if let Some(formation) = &mut self.formation {
+            formation.shards.iter_mut().for_each(|shard| shard.nodes.retain(|name| is_wanted(name)));
+            formation.shards.retain(|shard| !shard.nodes.is_empty());
+        }
+        self.formation.take_if(|formation| formation.shards.is_empty());
     }
 }
 

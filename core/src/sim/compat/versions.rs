@@ -2,17 +2,10 @@
 //!
 //! A configuration names its version in a [mark](crate::sim::compat::marks), which its host remembers.
 
-use crate::node::Node;
 use crate::sim::compat::marks::Mark;
-use crate::sim::compat::setup::{CONF_PATH, NodeSetup, Setup};
-use crate::sim::machines::disk::Disk;
-use crate::sim::model::fault::Action;
-use crate::sim::observers::ledger::End;
-use crate::sim::processes::nodes::NewNode;
-use crate::sim::processes::process::Process;
-use crate::sim::processes::program::Running;
-use crate::sim::world::World;
-use crate::version::{Behavior, Version};
+use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::model::op::{Action, NewNode};
+use crate::version::Version;
 
 /// Returns a configuration without the marks of versions.
 pub fn without_marks(conf: &str) -> String {
@@ -44,7 +37,7 @@ pub(crate) fn split(packed: Option<&str>) -> (Option<&str>, Option<Version>) {
 }
 
 /// Returns each version once, in the order of [`Version::ALL`].
-fn distinct(versions: impl Iterator<Item = Version>) -> Vec<Version> {
+pub(crate) fn distinct(versions: impl Iterator<Item = Version>) -> Vec<Version> {
     let found: Vec<Version> = versions.collect();
     Version::ALL.iter().copied().filter(|version| found.contains(version)).collect()
 }
@@ -103,62 +96,6 @@ impl Action {
             Action::WriteConf { conf, .. } => Version::marked_in(conf),
             Action::AddNode { node } => Version::marked_in(node.conf.as_deref()?),
             _ => None,
-        }
-    }
-}
-
-/// Writes a mark into the configuration file on a disk.
-fn write_mark(disk: &mut Disk, version: Version) {
-    let conf = disk.read_file(CONF_PATH).unwrap_or_default();
-    disk.preload(CONF_PATH, marked(&String::from_utf8_lossy(&conf), version).as_bytes());
-}
-
-impl Process {
-    /// The version of its program: the one that runs, or else the one that would start.
-    pub fn version(&self) -> Version {
-        match &self.program {
-            Some(Running::Redis(node) | Running::Sentinel(node)) => node.version(),
-            _ => self.image.or(self.installed).unwrap_or_default(),
-        }
-    }
-}
-
-impl World {
-    /// The version of a server or a Sentinel. For one that is down, it is the version of its next start.
-    pub fn version_of(&self, node: &str) -> Option<Version> {
-        Some(self.procs[self.node_index(node)? as usize].version())
-    }
-
-    /// The versions of its nodes at this instant, each once.
-    pub fn versions(&self) -> Vec<Version> {
-        distinct(self.present().map(|(_, process)| process.version()))
-    }
-
-    /// The versions that its nodes have had since the run began, each once.
-    pub fn versions_so_far(&self) -> Vec<Version> {
-        distinct(
-            self.procs.iter().flat_map(|process| process.started_as.iter().copied()).chain(self.versions()),
-        )
-    }
-
-    /// Names [`World::versions_so_far`] for a verdict about the run: `Valkey 9.1`, or `Redis 7.0 and Valkey 9.1`.
-    pub fn version_phrase(&self) -> String {
-        phrase(&self.versions_so_far())
-    }
-
-    /// Once a newer version has run, the Redis 7.0 nodes reject newer payloads and commands as the real server does (docs/FORMATS.md).
-    pub(crate) fn announce_newer_peers(&mut self) {
-        let mut started = self.procs.iter().flat_map(|process| &process.started_as);
-        if started.any(|version| version.has(Behavior::ReadsRdb11)) {
-            let older = self.procs.iter_mut().filter(|process| !process.version().has(Behavior::ReadsRdb11));
-            older.filter_map(Process::node_mut).for_each(Node::expect_newer_peers);
-        }
-    }
-
-    /// Installs another version on a host. A process that is running continues as the old one.
-    pub(crate) fn install(&mut self, index: u32, version: Version) {
-        if self.procs[index as usize].installed != Some(version) {
-            self.change_disk(index, End::Installed(version), |disk, _| write_mark(disk, version));
         }
     }
 }

@@ -5,9 +5,7 @@
 //! clock that stops alone (a broken time service, a guest that lost its source of time) leaves them running.
 
 use crate::host::Now;
-
-/// One, as a rate in millionths.
-pub(crate) const RATE_ONE: u64 = 1_000_000;
+use crate::sim::model::fault::effect::RATE_ONE;
 
 /// Monotonic clocks begin here, in microseconds: a process never sees an uptime of 0.
 const MONO_ORIGIN_US: u64 = 3_600_000_000;

@@ -6,74 +6,69 @@
 
 use crate::host::{ConnId, DiskError, DiskReply, DiskRequest, Input, Listener, Output};
 use crate::resp::{Decoder, Value, encode_command};
-use crate::sim::world::World;
+use crate::sim::processes::hosts::Hosts;
 
 /// No connection of a world has this number: hosts count up from 1.
 const CONN: ConnId = ConnId(ConnId::OUTGOING - 1);
 /// How many turns a copy gets to answer.
 const TURNS_MAX: usize = 64;
 
-impl World {
-    /// What the commands of `lines`, each given by its arguments, would reply on a node at this instant, one after the other on one
-    /// connection that is allowed everything. Nothing of the run changes; a paused process answers too, for its memory is there.
-    ///
-    /// # Errors
-    /// There is no such node, its process does not run, it waits for its disk, or a command would have to wait for something.
-    pub fn peek<A: AsRef<[u8]>>(&self, name: &str, lines: &[Vec<A>]) -> Result<Vec<Value>, String> {
-        let mut bytes = Vec::new();
-        for line in lines {
-            encode_command(&mut bytes, line);
-        }
-        self.peek_encoded(name, bytes, lines.len())
+pub(crate) fn peek<A: AsRef<[u8]>>(
+    hosts: &Hosts,
+    name: &str,
+    lines: &[Vec<A>],
+) -> Result<Vec<Value>, String> {
+    let mut bytes = Vec::new();
+    for line in lines {
+        encode_command(&mut bytes, line);
     }
+    peek_encoded(hosts, name, bytes, lines.len())
+}
 
-    /// Not generic, so that the code that clones and drops a node is not compiled in each caller's crate.
-    fn peek_encoded(&self, name: &str, bytes: Vec<u8>, count: usize) -> Result<Vec<Value>, String> {
-        let index = self.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
-        let process = &self.procs[index];
-        if process.kind != crate::sim::processes::program::ProgramKind::Sentinel {
-            process.must_hold_data()?;
-        }
-        let shared = process
-            .node()
-            .or_else(|| self.sentinel_node(index as u32))
-            .ok_or_else(|| format!("{name} is down. Start it first."))?;
-        if shared.is_stalled() {
-            return Err(format!("{name} is waiting for its disk."));
-        }
-        let mut node = shared.clone();
-        let now = process.clock.now(self.now_us());
-        let peer = format!("{}:0", process.ip);
-        let local = format!("{}:{}", process.ip, process.port);
-        node.handle(now, Input::Accepted { conn: CONN, listener: Listener::Client, peer, local });
-        node.trust_client(CONN);
-        node.handle(now, Input::Received { conn: CONN, bytes });
-        let mut decoder = Decoder::new();
-        let mut values = Vec::with_capacity(count);
-        for _ in 0..TURNS_MAX {
-            let mut answers = Vec::new();
-            while let Some(output) = node.poll_output(now) {
-                match output {
-                    Output::Send { conn, bytes } if conn == CONN => decoder.feed(&bytes),
-                    Output::Disk { op, request } => {
-                        answers.push(Input::Disk { op, result: pretend(request) })
-                    }
-                    _ => {}
-                }
-            }
-            while let Some(value) = decoder.next().map_err(|e| format!("{name} sent no reply: {e:?}"))? {
-                values.push(value);
-            }
-            if values.len() >= count {
-                return Ok(values);
-            }
-            if answers.is_empty() {
-                break;
-            }
-            answers.into_iter().for_each(|answer| node.handle(now, answer));
-        }
-        Err(format!("That command would block on {name}."))
+/// Not generic, so that the code that clones and drops a node is not compiled in each caller's crate.
+fn peek_encoded(hosts: &Hosts, name: &str, bytes: Vec<u8>, count: usize) -> Result<Vec<Value>, String> {
+    let index = hosts.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
+    let process = &hosts.procs[index];
+    if process.kind != crate::sim::model::program::ProgramKind::Sentinel {
+        process.must_hold_data()?;
     }
+    let shared = process
+        .node()
+        .or_else(|| hosts.sentinel_node(index as u32))
+        .ok_or_else(|| format!("{name} is down. Start it first."))?;
+    if shared.is_stalled() {
+        return Err(format!("{name} is waiting for its disk."));
+    }
+    let mut node = shared.clone();
+    let now = process.clock.now(hosts.s.now_us);
+    let peer = format!("{}:0", process.ip);
+    let local = format!("{}:{}", process.ip, process.port);
+    node.handle(now, Input::Accepted { conn: CONN, listener: Listener::Client, peer, local });
+    node.trust_client(CONN);
+    node.handle(now, Input::Received { conn: CONN, bytes });
+    let mut decoder = Decoder::new();
+    let mut values = Vec::with_capacity(count);
+    for _ in 0..TURNS_MAX {
+        let mut answers = Vec::new();
+        while let Some(output) = node.poll_output(now) {
+            match output {
+                Output::Send { conn, bytes } if conn == CONN => decoder.feed(&bytes),
+                Output::Disk { op, request } => answers.push(Input::Disk { op, result: pretend(request) }),
+                _ => {}
+            }
+        }
+        while let Some(value) = decoder.next().map_err(|e| format!("{name} sent no reply: {e:?}"))? {
+            values.push(value);
+        }
+        if values.len() >= count {
+            return Ok(values);
+        }
+        if answers.is_empty() {
+            break;
+        }
+        answers.into_iter().for_each(|answer| node.handle(now, answer));
+    }
+    Err(format!("That command would block on {name}."))
 }
 
 /// A disk that takes everything and has nothing: what a copy writes goes nowhere.

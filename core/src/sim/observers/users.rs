@@ -1,6 +1,6 @@
 //! The users of a node as ACL GETUSER and ACL LIST tell them, for a drawing.
 
-use crate::sim::world::World;
+use crate::sim::processes::hosts::Hosts;
 use serde::{Deserialize, Serialize};
 
 /// A user of a node.
@@ -31,26 +31,23 @@ pub struct Allowed {
     pub channels: String,
 }
 
-impl World {
-    /// The users of a node by name, whatever its clients may do. `None` while its process does not run.
-    pub fn users(&self, node: &str) -> Option<Vec<UserView>> {
-        let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-        let acl = self.node(node).or_else(|| self.sentinel_node(self.node_index(node)?))?.acl();
-        let views = acl.users().iter().zip(acl.lines()).map(|((name, user), line)| UserView {
-            name: String::from_utf8_lossy(name).into_owned(),
-            is_on: user.is_on,
-            needs_no_password: user.needs_no_password,
-            passwords: user.passwords.len(),
-            allows: std::iter::once(&user.root)
-                .chain(&user.selectors)
-                .map(|rules| Allowed {
-                    commands: text(rules.describe_commands()),
-                    keys: text(rules.describe_keys()),
-                    channels: text(rules.describe_channels()),
-                })
-                .collect(),
-            line: format!("user {line}"),
-        });
-        Some(views.collect())
-    }
+pub(crate) fn users(hosts: &Hosts, node: &str) -> Option<Vec<UserView>> {
+    let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
+    let acl = hosts.node(node).or_else(|| hosts.sentinel_node(hosts.node_index(node)?))?.acl();
+    let views = acl.users().iter().zip(acl.lines()).map(|((name, user), line)| UserView {
+        name: String::from_utf8_lossy(name).into_owned(),
+        is_on: user.is_on,
+        needs_no_password: user.needs_no_password,
+        passwords: user.passwords.len(),
+        allows: std::iter::once(&user.root)
+            .chain(&user.selectors)
+            .map(|rules| Allowed {
+                commands: text(rules.describe_commands()),
+                keys: text(rules.describe_keys()),
+                channels: text(rules.describe_channels()),
+            })
+            .collect(),
+        line: format!("user {line}"),
+    });
+    Some(views.collect())
 }

@@ -1,7 +1,37 @@
-//! Platforms.
+//! Platforms, which decide where and when processes run.
 
-#[cfg(feature = "kubernetes")]
-#[doc(hidden)]
+#[cfg_attr(not(feature = "kubernetes"), path = "no_kubernetes.rs")]
 pub mod kubernetes;
-#[cfg(not(feature = "kubernetes"))]
-pub(crate) mod no_kubernetes;
+
+use crate::sim::clients::client::Clients;
+use crate::sim::machines::disk::Disk;
+use crate::sim::model::deployment::Formation;
+use crate::sim::model::machine::Machine;
+use crate::sim::model::op::NewNode;
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::processes::process::End;
+use kubernetes::Pods;
+
+/// What a platform needs from the world.
+///
+/// Starting or ending a process concerns every subsystem, and the platform needs the result at once. Its own state stays in the world
+/// meanwhile, because observers read it and the world reports exits to it.
+pub(crate) trait Runtime {
+    fn hosts(&self) -> &Hosts;
+    fn hosts_mut(&mut self) -> &mut Hosts;
+    fn clients(&self) -> &Clients;
+    fn clients_mut(&mut self) -> &mut Clients;
+    fn pods(&self) -> &Pods;
+    fn pods_mut(&mut self) -> &mut Pods;
+    fn add_node(&mut self, new: &NewNode) -> Result<(), String>;
+    fn remove_node(&mut self, node: u32);
+    fn readdress(&mut self, node: u32, ip: String);
+    fn set_machine(&mut self, node: u32, machine: Machine);
+    fn change_disk(&mut self, node: u32, how: End, change: &dyn Fn(&mut Disk));
+    fn start(&mut self, node: u32);
+    fn terminate(&mut self, node: u32);
+    fn kill(&mut self, node: u32);
+    fn add_plain_client(&mut self, name: String) -> u32;
+    fn begin_formation(&mut self, formation: Formation);
+    fn end_shell_line(&mut self, terminal: u32, status: i32);
+}

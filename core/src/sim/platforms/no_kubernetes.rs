@@ -3,63 +3,70 @@
 //! The feature is optional because it needs serde_json. That crate's `PartialEq` impls apply to every program that links it, where they
 //! break type inference in code such as `assert_eq!(bytes, [])`.
 
-use crate::sim::compat::manifest::Options;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::net::Notice;
-use crate::sim::model::fault::Action;
-use crate::sim::world::World;
+use crate::sim::model::deployment::Options;
+use crate::sim::model::op::Action;
+use crate::sim::platforms::Runtime;
+use crate::sim::processes::hosts::Hosts;
 
 const MISSING: &str = "a manifest needs the feature `kubernetes` of vitrine-core; enable it in Cargo.toml";
 
-#[derive(Clone)]
-pub(crate) struct Cluster {
-    pub timer_us: Option<u64>,
-}
+#[derive(Clone, Default)]
+pub(crate) struct Pods;
 
-impl Cluster {
+impl Pods {
     pub fn weight(&self) -> usize {
         0
     }
+
+    pub fn timer_us(&self) -> Option<u64> {
+        None
+    }
+
+    pub fn has_pods(&self) -> bool {
+        false
+    }
+
+    pub fn open_pod_gap(&self, _: &Hosts) -> Option<String> {
+        None
+    }
+
+    pub fn shell_gap(&self) -> Option<&str> {
+        None
+    }
+
+    pub fn put_manifest_into(&self, _: &Hosts, _: &mut Setup) {}
+}
+
+pub(crate) struct Kubernetes<'a> {
+    pub runtime: &'a mut dyn Runtime,
+}
+
+impl Kubernetes<'_> {
+    pub fn begin_pods(&mut self) -> Result<(), String> {
+        Err(MISSING.into())
+    }
+
+    pub fn wake_pods(&mut self) -> bool {
+        false
+    }
+
+    pub fn pod_process_ended(&mut self, _: u32) {}
+
+    pub fn run_shell_line(&mut self, _: u32, _: Option<String>) {}
+
+    pub fn start_pod_process(&mut self, _: u32) {}
+
+    pub fn task_event(&mut self, _: u32, _: &Notice) {}
+}
+
+pub(crate) fn check_for_pods(_: &Hosts, _: &Action) -> Result<(), String> {
+    Ok(())
 }
 
 impl Setup {
     pub(crate) fn of_manifest(_: u64, _: &str, _: Options) -> Result<Setup, String> {
         Err(MISSING.into())
     }
-}
-
-impl World {
-    pub(crate) fn begin_pods(&mut self) -> Result<(), String> {
-        Err(MISSING.into())
-    }
-
-    pub(crate) fn has_pods(&self) -> bool {
-        false
-    }
-
-    pub(crate) fn wake_pods(&mut self) -> bool {
-        false
-    }
-
-    pub(crate) fn check_for_pods(&self, _: &Action) -> Result<(), String> {
-        Ok(())
-    }
-
-    pub(crate) fn open_pod_gap(&self) -> Option<String> {
-        None
-    }
-
-    pub(crate) fn shell_gap(&self) -> Option<&str> {
-        None
-    }
-
-    pub(crate) fn pod_process_ended(&mut self, _: u32) {}
-
-    pub(crate) fn put_manifest_into(&self, _: &mut Setup) {}
-
-    pub(crate) fn run_shell_line(&mut self, _: u32, _: Option<String>) {}
-
-    pub(crate) fn start_pod_process(&mut self, _: u32) {}
-
-    pub(crate) fn task_event(&mut self, _: u32, _: &Notice) {}
 }

@@ -10,10 +10,10 @@ use crate::cluster::peers::Name;
 use crate::cluster::standing::{Peer, Standing};
 use crate::config::Config;
 use crate::rng::Rng;
-use crate::sim::clients::form::Formation;
-use crate::sim::compat::setup::{CONF_PATH, Setup};
+use crate::sim::compat::setup::Setup;
 use crate::sim::compat::versions::marked;
 use crate::sim::machines::disk::same_file;
+use crate::sim::model::deployment::{CONF_PATH, Formation};
 use crate::version::Version;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ use std::rc::Rc;
 use vitrine_collections::OrdMap;
 
 /// The files that nodes begin with, by node and path.
-type Images = BTreeMap<String, BTreeMap<String, Vec<u8>>>;
+pub(super) type Images = BTreeMap<String, BTreeMap<String, Vec<u8>>>;
 
 /// A node of the cluster.
 struct Member {
@@ -164,7 +164,7 @@ mod tests {
         world.run_for(6_000_000);
         let status = world.formation().unwrap();
         assert!(status.done_at_us.is_some() && status.error.is_none(), "{status:?}");
-        assert_eq!(crate::sim::observers::check::trouble(&world), None);
+        assert_eq!(crate::sim::world::api::liveness::trouble(&world), None);
         let replica = world.node("B2").unwrap().cluster_view().unwrap();
         let me = replica.nodes.iter().find(|n| n.myself).unwrap();
         let master = replica.nodes.iter().find(|n| Some(&n.name) == me.master.as_ref()).unwrap();

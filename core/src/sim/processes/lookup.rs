@@ -3,13 +3,13 @@
 //! A program marks each lookup that hangs in the outputs of its turn ([`crate::host::resolver`]). The host executes the outputs up to a
 //! mark, and stops the whole process for the resolver's timeout: the other outputs, all inputs and all timers wait.
 
-use crate::cost::CostModel;
 use crate::host::resolver::{LookupError, Resolver, TIMEOUT_US};
 use crate::host::{Listener, LogLevel};
 use crate::sim::machines::net::dns::{Dns, DnsRule};
 use crate::sim::machines::trace::{TraceKind, cut};
-use crate::sim::observers::obstacle::seconds;
-use crate::sim::world::World;
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::processes::program::sentinel::update_resolvers;
+use crate::sim::support::text::seconds;
 use std::rc::Rc;
 
 /// What the name follows in the trace record of a lookup that hangs. No log has that line.
@@ -33,103 +33,96 @@ pub(crate) fn sentence(who: &str, name: &str) -> String {
     format!("{who} blocked for {} in a DNS lookup of {name}", seconds(TIMEOUT_US as i64 / 1000))
 }
 
-impl World {
-    /// Returns true if the world has the cost model of the first recordings. These keep their hashes only if a removed node's name
-    /// resolves and accept queues have no limit.
-    pub(crate) fn is_as_first_recorded(&self) -> bool {
-        self.setup.cpu.model() == CostModel::Original
-    }
+pub(crate) fn look_up_under_faults(
+    hosts: &Hosts,
+    from: Option<u32>,
+    name: &str,
+) -> Result<Option<String>, LookupError> {
+    let dns = hosts.net.dns.on(from.map_or("", |node| hosts.name_of_host(node)));
+    Ok(dns.under_faults(name)?.map(str::to_owned))
+}
 
-    /// Returns what the DNS faults do to a lookup on a node's host, or on any other host. `Ok(Some(_))` is a stale resolver's address.
-    #[doc(hidden)]
-    pub fn look_up_under_faults(&self, from: Option<u32>, name: &str) -> Result<Option<String>, LookupError> {
-        let dns = self.net.dns.on(from.map_or("", |node| self.name_of_host(node)));
-        Ok(dns.under_faults(name)?.map(str::to_owned))
+/// Recomputes the resolvers from the lists of faults and nodes.
+pub(crate) fn recompute_dns(hosts: &mut Hosts) {
+    let rules = hosts.faults.iter().filter_map(|active| {
+        let dns = active.fault.as_dns()?;
+        let (host, name) = (dns.host.to_owned(), dns.name.to_owned());
+        Some(DnsRule { trouble: dns.trouble, host, name, cached: active.cached_addresses.clone() })
+    });
+    let removed = hosts.procs.iter().filter(|process| process.removed && !hosts.is_as_first_recorded());
+    let deleted = Rc::new(removed.map(|process| process.name.to_ascii_lowercase()).collect());
+    let records = hosts.net.dns.records.clone();
+    let dns = Dns { rules: rules.collect(), deleted, records, asker: String::new() };
+    let before = std::mem::replace(&mut hosts.net.dns, dns);
+    // This copies each node that a checkpoint shares.
+    if !(before.is_empty() && hosts.net.dns.is_empty()) {
+        (0..hosts.procs.len() as u32).for_each(|index| set_resolver(hosts, index));
     }
+    update_resolvers(hosts);
+}
 
-    /// Recomputes the resolvers from the lists of faults and nodes.
-    pub(crate) fn settle_dns(&mut self) {
-        let rules = self.faults.iter().filter_map(|active| {
-            let dns = active.fault.as_dns()?;
-            let (host, name) = (dns.host.to_owned(), dns.name.to_owned());
-            Some(DnsRule { trouble: dns.trouble, host, name, cached: active.cached_addresses.clone() })
-        });
-        let removed = self.procs.iter().filter(|process| process.removed && !self.is_as_first_recorded());
-        let deleted = Rc::new(removed.map(|process| process.name.to_ascii_lowercase()).collect());
-        let records = self.net.dns.records.clone();
-        let dns = Dns { rules: rules.collect(), deleted, records, asker: String::new() };
-        let before = std::mem::replace(&mut self.net.dns, dns);
-        // This copies each node that a checkpoint shares.
-        if !(before.is_empty() && self.net.dns.is_empty()) {
-            (0..self.procs.len() as u32).for_each(|index| self.lend_resolver(index));
-        }
-        self.tell_sentinels_the_names();
+/// Tells a Redis server which of its lookups fail.
+pub(crate) fn set_resolver(hosts: &mut Hosts, index: u32) {
+    let dns = hosts.net.dns_of(index);
+    if let Some(node) = hosts.procs[index as usize].node_mut() {
+        let has_faults = !dns.is_empty();
+        let resolver: Resolver = Rc::new(move |name| dns.look_up(name).err());
+        node.set_resolver(has_faults.then_some(resolver));
     }
+}
 
-    /// Tells a Redis server which of its lookups fail.
-    pub(crate) fn lend_resolver(&mut self, index: u32) {
-        let dns = self.net.dns_of(index);
-        if let Some(node) = self.procs[index as usize].node_mut() {
-            let has_faults = !dns.is_empty();
-            let resolver: Resolver = Rc::new(move |name| dns.look_up(name).err());
-            node.set_resolver(has_faults.then_some(resolver));
-        }
+/// A turn has reached a lookup that hung when the turn began. Returns true if it blocks the process.
+///
+/// The first one of a turn always does, because the program has counted on that time. A later one does only while its fault lasts.
+pub(crate) fn block_in_lookup(hosts: &mut Hosts, index: u32, name: String) -> bool {
+    let hangs = hosts.net.outdated_address(index, &name) == Err(LookupError::Hangs);
+    let (now, process) = (hosts.s.now_us, &mut hosts.procs[index as usize]);
+    if !hangs && process.lookup.is_some() {
+        return false;
     }
+    hosts.s.trace.cause = hosts.s.trace.note(now, || TraceKind::Log {
+        node: index,
+        level: LogLevel::Warning,
+        text: cut(format!("{RECORD_PREFIX}{name}")),
+    });
+    let unopened = process.lookup.take().map(|before| before.unopened).unwrap_or_default();
+    process.lookup = Some(Box::new(Lookup { name, unopened }));
+    process.busy_until_us = now + TIMEOUT_US;
+    hosts.schedule_turn_end(index);
+    true
+}
 
-    /// A turn has reached a lookup that hung when the turn began. Returns true if it blocks the process.
-    ///
-    /// The first one of a turn always does, because the program has counted on that time. A later one does only while its fault lasts.
-    pub(crate) fn block_in_lookup(&mut self, index: u32, name: String) -> bool {
-        let hangs = self.net.outdated_address(index, &name) == Err(LookupError::Hangs);
-        let (now, process) = (self.s.now_us, &mut self.procs[index as usize]);
-        if !hangs && process.lookup.is_some() {
-            return false;
-        }
-        self.s.trace.cause = self.s.trace.note(now, || TraceKind::Log {
-            node: index,
-            level: LogLevel::Warning,
-            text: cut(format!("{RECORD_PREFIX}{name}")),
-        });
-        let unopened = process.lookup.take().map(|before| before.unopened).unwrap_or_default();
-        process.lookup = Some(Box::new(Lookup { name, unopened }));
-        process.busy_until_us = now + TIMEOUT_US;
-        self.plan_free(index);
-        true
+/// The turn that was blocked is over.
+pub(crate) fn end_lookups(hosts: &mut Hosts, index: u32) {
+    if let Some(lookup) = hosts.procs[index as usize].lookup.take() {
+        hosts.net.hosts[index as usize].ports.extend(lookup.unopened);
     }
+}
 
-    /// The turn that was blocked is over.
-    pub(crate) fn end_lookups(&mut self, index: u32) {
-        if let Some(lookup) = self.procs[index as usize].lookup.take() {
-            self.net.hosts[index as usize].ports.extend(lookup.unopened);
-        }
+/// A process has started. If it is a Sentinel whose first turn blocks in a lookup, it does not listen yet.
+pub(crate) fn listen_after_lookups(hosts: &mut Hosts, index: u32) {
+    let process = &mut hosts.procs[index as usize];
+    if process.kind.holds_data() {
+        return;
     }
+    let marked = process.held.iter().find_map(crate::host::resolver::hanging_lookup);
+    let first = marked.map(|name| Box::new(Lookup { name: name.to_owned(), unopened: Vec::new() }));
+    process.lookup = process.lookup.take().or(first);
+    if let Some(lookup) = &mut process.lookup {
+        lookup.unopened = std::mem::take(&mut hosts.net.hosts[index as usize].ports);
+    }
+}
 
-    /// A process has started. If it is a Sentinel whose first turn blocks in a lookup, it does not listen yet.
-    pub(crate) fn listen_after_lookups(&mut self, index: u32) {
-        let process = &mut self.procs[index as usize];
-        if process.kind.holds_data() {
-            return;
-        }
-        let marked = process.held.iter().find_map(crate::host::resolver::hanging_lookup);
-        let first = marked.map(|name| Box::new(Lookup { name: name.to_owned(), unopened: Vec::new() }));
-        process.lookup = process.lookup.take().or(first);
-        if let Some(lookup) = &mut process.lookup {
-            lookup.unopened = std::mem::take(&mut self.net.hosts[index as usize].ports);
-        }
-    }
+pub(crate) fn hanging_lookup(hosts: &Hosts, node: u32) -> Option<&str> {
+    Some(&hosts.procs.get(node as usize)?.lookup.as_ref()?.name)
+}
 
-    /// Returns the name that a node is blocked in a lookup of.
-    pub fn hanging_lookup(&self, node: u32) -> Option<&str> {
-        Some(&self.procs.get(node as usize)?.lookup.as_ref()?.name)
+/// Returns the DNS fault that keeps a replica from connecting to its master, in words.
+pub(crate) fn dns_blocker(hosts: &Hosts, replica: u32) -> Option<String> {
+    let link = hosts.node_at(replica)?.status().master.filter(|link| !link.up)?;
+    if hosts.net.outdated_address(replica, &link.host) == Ok(None) {
+        return None;
     }
-
-    /// Returns the DNS fault that keeps a replica from connecting to its master, in words.
-    pub(crate) fn dns_blocker(&self, replica: u32) -> Option<String> {
-        let link = self.node_at(replica)?.status().master.filter(|link| !link.up)?;
-        if self.net.outdated_address(replica, &link.host) == Ok(None) {
-            return None;
-        }
-        let faults = self.faults.iter().filter_map(|active| active.fault.as_dns());
-        faults.filter(|dns| dns.affects(self.name_of_host(replica), &link.host)).last().map(|dns| dns.words())
-    }
+    let faults = hosts.faults.iter().filter_map(|active| active.fault.as_dns());
+    faults.filter(|dns| dns.affects(hosts.name_of_host(replica), &link.host)).last().map(|dns| dns.words())
 }

@@ -5,10 +5,10 @@
 
 use crate::node::Node;
 use crate::sentinel::view::{MasterView, Place};
-use crate::sim::compat::setup::is_shared;
+use crate::sim::model::deployment::is_shared;
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
 use crate::sim::processes::program::Running;
-use crate::sim::world::World;
 use vitrine_collections::OrdMap;
 
 /// What one running Sentinel believes of one master's name.
@@ -76,12 +76,9 @@ pub(crate) fn serving(procs: &[Process]) -> OrdMap<u32, u32> {
     serving
 }
 
-impl World {
-    /// The master that the running Sentinels name in the group of a server. That may be the server itself, and it may be off.
-    pub fn named_master(&self, server: u32) -> Option<u32> {
-        let has_it = |belief: &&Belief| belief.master == Some(server) || belief.others.contains(&server);
-        latest(&beliefs(&self.procs)).find(has_it)?.master
-    }
+pub(crate) fn named_master(hosts: &Hosts, server: u32) -> Option<u32> {
+    let has_it = |belief: &&Belief| belief.master == Some(server) || belief.others.contains(&server);
+    latest(&beliefs(&hosts.procs)).find(has_it)?.master
 }
 
 /// What the Sentinels and their servers do not agree on. `node` gives the running Redis server of a number.

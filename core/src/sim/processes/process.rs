@@ -6,12 +6,13 @@ use crate::node::Node;
 use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::machines::clock::Clock;
 use crate::sim::machines::disk::Disk;
-use crate::sim::machines::trace::Life;
-use crate::sim::model::fault::active::Restart;
+use crate::sim::model::fault::Unsynced;
 use crate::sim::model::machine::Machine;
+use crate::sim::model::observation::Life;
+use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::lookup::Lookup;
 use crate::sim::processes::memory::MemoryRecord;
-use crate::sim::processes::program::{ProgramKind, Running};
+use crate::sim::processes::program::Running;
 use crate::sim::processes::startup::Source;
 use crate::sim::processes::supervisor::Supervision;
 use crate::sim::support::chunks::Chunks;
@@ -235,4 +236,68 @@ impl Process {
         }
         self.log.push(line);
     }
+}
+
+/// How a dataset came to hold less than before.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum End {
+    /// Its process ended; what ended it, if [`Life`] does not say that.
+    Process(Life, Option<&'static str>),
+    /// It gave way to the snapshot of this master.
+    Resync(Option<u32>),
+    /// DEBUG RELOAD replaced it.
+    Reload,
+    /// CLUSTER RESET emptied it.
+    Reset,
+    /// Its node deleted the keys of a slot that another had taken.
+    SlotLost,
+    /// Its host lost power; what the disk kept of the unsynced bytes.
+    Power(Unsynced),
+    /// Somebody emptied the disk.
+    Wiped,
+    /// Somebody copied a file of a node onto the disk.
+    Copied { node: u32, path: String, to_path: String },
+    /// Somebody put a file from outside onto the disk.
+    Uploaded { path: String },
+    /// Somebody deleted a file or a folder.
+    Deleted { path: String },
+    /// Its machine was taken away.
+    Removed,
+    /// Bits flipped on the disk.
+    Flipped,
+    /// Somebody wrote a redis.conf that reads other files.
+    Conf,
+    /// Another version was installed, which reads the files differently.
+    Installed(crate::version::Version),
+}
+
+/// What an action, a line or a record takes besides its text, at the most.
+pub(crate) const ENTRY_LEN: usize = 200;
+
+impl Process {
+    pub(crate) fn unshared(&self, other: Option<&Process>) -> usize {
+        let other_program = other.and_then(|other| other.program.as_ref());
+        let pending = self.pending.iter().map(|(input, _)| match input {
+            Input::Received { bytes, .. } => ENTRY_LEN + bytes.len(),
+            _ => ENTRY_LEN,
+        });
+        let none = crate::sim::support::chunks::Chunks::default();
+        let log = self.log.unshared(other.map_or(&none, |other| &other.log));
+        size_of::<Process>()
+            + self.program.as_ref().map_or(0, |program| program.unshared(other_program))
+            + self.disk.unshared(other.map(|other| &other.disk))
+            + pending.sum::<usize>()
+            + log.map(|line| size_of_val(line) + line.text.len()).sum::<usize>()
+    }
+}
+
+/// What a supervisor has been asked to do once the process has ended.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Restart {
+    pub conf: Option<String>,
+    pub empty_disk: bool,
+    /// When a process that is still there is killed, in virtual microseconds.
+    pub kill_at_us: Option<u64>,
+    /// Whether expectations ignore the old process. For a plain `restart` they do not, so that released scenarios keep their runs.
+    pub hides_old_process: bool,
 }

@@ -4,9 +4,9 @@
 //! keeps the configuration that had the marks, and puts those settings back into the file whenever the process starts.
 
 use crate::sim::compat::marks::{self, Mark};
-use crate::sim::compat::setup::CONF_PATH;
+use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
-use crate::sim::world::World;
 use std::rc::Rc;
 
 /// How the marks start. [`WHOLE_FILE`] or the name of a directive follows, but never a value: that may be a secret.
@@ -85,40 +85,24 @@ impl Process {
     }
 }
 
-impl World {
-    /// Puts back the settings that return at every start of a node.
-    pub(crate) fn restore_settings(&mut self, index: u32) {
-        let Some(source) = &self.procs[index as usize].source else { return };
-        let on_disk = self.conf_on_disk(index);
-        let conf = source.next_conf(&on_disk);
-        if marks::strip(&conf).lines().ne(marks::strip(&on_disk).lines()) {
-            self.write_conf(index, &conf);
-        }
-    }
+/// Returns a node's configuration with the settings that return at every start, if the file on its disk differs.
+pub(crate) fn restored_conf(hosts: &Hosts, index: u32) -> Option<String> {
+    let (source, on_disk) = (hosts.procs[index as usize].source.as_ref()?, hosts.conf_on_disk(index));
+    Some(source.next_conf(&on_disk))
+        .filter(|conf| marks::strip(conf).lines().ne(marks::strip(&on_disk).lines()))
+}
 
-    /// The configuration that an operator edits. Unlike the file on the disk, it lacks what a container has
-    /// rewritten and will forget.
-    #[doc(hidden)]
-    pub fn source_conf(&self, node: u32) -> String {
-        let on_disk = self.conf_on_disk(node);
-        match self.procs[node as usize].source.as_ref().filter(|source| source.is_whole_file()) {
-            Some(source) => marks::copy(&source.file, &on_disk),
-            None => on_disk,
-        }
+pub(crate) fn source_conf(hosts: &Hosts, node: u32) -> String {
+    let on_disk = hosts.conf_on_disk(node);
+    match hosts.procs[node as usize].source.as_ref().filter(|source| source.is_whole_file()) {
+        Some(source) => marks::copy(&source.file, &on_disk),
+        None => on_disk,
     }
+}
 
-    /// What returns at every start of a node: the names of directives, and [`WHOLE_FILE`].
-    #[doc(hidden)]
-    pub fn startup_marks(&self, node: u32) -> Vec<&str> {
-        self.procs[node as usize].startup_marks().iter().map(String::as_str).collect()
-    }
-
-    /// Returns whether a node starts as a replica even after a failover has promoted it.
-    #[doc(hidden)]
-    pub fn returns_as_replica(&self, node: u32) -> bool {
-        let Some(source) = &self.procs[node as usize].source else { return false };
-        let conf = source.next_conf("");
-        let mut lines = ["replicaof", "slaveof"].into_iter().filter_map(|it| last_line(&conf, it));
-        lines.any(|line| !line.to_ascii_lowercase().ends_with("no one"))
-    }
+pub(crate) fn returns_as_replica(hosts: &Hosts, node: u32) -> bool {
+    let Some(source) = &hosts.procs[node as usize].source else { return false };
+    let conf = source.next_conf("");
+    let mut lines = ["replicaof", "slaveof"].into_iter().filter_map(|it| last_line(&conf, it));
+    lines.any(|line| !line.to_ascii_lowercase().ends_with("no one"))
 }

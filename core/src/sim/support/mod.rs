@@ -3,3 +3,5 @@
 pub mod chunks;
 pub mod histogram;
 pub(crate) mod shared;
+pub(crate) mod text;
+pub(crate) mod units;

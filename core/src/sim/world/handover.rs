@@ -4,16 +4,17 @@
 //! The memory counts and not the disk, because people expect the keys that they see. What a node without a process would know comes
 //! from its files, which a copy of it reads in a world of its own.
 
+use super::World;
 use crate::config::{Config, REWRITE_SIGNATURE, rewrite_versioned};
 use crate::host::LogLevel;
 use crate::node::Node;
 use crate::persist::source::DatasetSource;
-use crate::sim::compat::setup::{CONF_PATH, NodeSetup, Setup};
+use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::compat::versions::marked;
-use crate::sim::machines::disk::DiskSetup;
-use crate::sim::machines::net::NetSetup;
+use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::hardware::{DiskSetup, NetSetup};
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
-use crate::sim::world::World;
 use crate::version::Version;
 
 /// How long a node may take to read its files, in virtual microseconds: it reads a gigabyte in less.
@@ -28,29 +29,22 @@ pub struct Handover {
     conf: String,
 }
 
-impl World {
-    /// What a node hands over at this instant. `wall_us` is what the clocks show where it goes on, in microseconds since the Unix epoch:
-    /// keys that expire keep the time that they have left.
-    ///
-    /// # Errors
-    /// There is no such node, or its process does not run and would not start from its files: the last line of its log.
-    pub fn hand_over(&self, name: &str, wall_us: u64) -> Result<Handover, String> {
-        let index = self.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
-        let process = &self.procs[index];
-        process.must_hold_data()?;
-        let conf = process.disk.read_file(CONF_PATH).unwrap_or_default();
-        let conf = String::from_utf8_lossy(&conf).into_owned();
-        let mut node = match process.node() {
-            Some(node) if !node.loading() => Node::clone(node),
-            _ => from_files(process, &conf, process.clock.now(self.now_us()).wall_us)?,
-        };
-        // Another version may be installed for the next start.
-        let is_marked_so = Version::marked_in(&conf).unwrap_or_default() == node.version();
-        let conf = if is_marked_so { conf } else { marked(&conf, node.version()) };
-        let here_ms = process.clock.now(self.now_us()).wall_ms();
-        node.move_expiries(i64::try_from(wall_us / 1000).unwrap_or(i64::MAX).saturating_sub(here_ms));
-        Ok(Handover { node, conf })
-    }
+pub(crate) fn hand_over(hosts: &Hosts, name: &str, wall_us: u64) -> Result<Handover, String> {
+    let index = hosts.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
+    let process = &hosts.procs[index];
+    process.must_hold_data()?;
+    let conf = process.disk.read_file(CONF_PATH).unwrap_or_default();
+    let conf = String::from_utf8_lossy(&conf).into_owned();
+    let mut node = match process.node() {
+        Some(node) if !node.loading() => Node::clone(node),
+        _ => from_files(process, &conf, process.clock.now(hosts.s.now_us).wall_us)?,
+    };
+    // Another version may be installed for the next start.
+    let is_marked_so = Version::marked_in(&conf).unwrap_or_default() == node.version();
+    let conf = if is_marked_so { conf } else { marked(&conf, node.version()) };
+    let here_ms = process.clock.now(hosts.s.now_us).wall_ms();
+    node.move_expiries(i64::try_from(wall_us / 1000).unwrap_or(i64::MAX).saturating_sub(here_ms));
+    Ok(Handover { node, conf })
 }
 
 /// The node that would start from the files on the disk of a process.
@@ -144,7 +138,7 @@ impl Handover {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::model::fault::Target;
+    use crate::sim::model::op::Target;
     use crate::store::Object;
 
     #[test]

@@ -30,7 +30,6 @@ pub(crate) struct Recording {
     due_us: u64,
     /// The number of the last change of the tape that it has seen.
     seen: u64,
-    pub logged: Vec<u32>,
 }
 
 impl Recording {
@@ -49,8 +48,9 @@ impl Recording {
 impl World {
     /// Lets a recorder watch from now on. Never changes the run.
     pub fn record_with(&mut self, recorder: Rc<dyn Recorder>) {
-        self.recording = Some(Recording { recorder, due_us: 0, seen: 0, logged: Vec::new() });
-        self.let_recorder_look();
+        self.recording = Some(Recording { recorder, due_us: 0, seen: 0 });
+        self.hosts.logged = Some(Vec::new());
+        self.poll_recorder();
     }
 
     /// The recorder, if the world has one of this type.
@@ -62,7 +62,7 @@ impl World {
     /// A copy without recorder, trace and ledger, to find out quickly what happens next.
     pub fn unobserved(&self) -> World {
         let mut copy = self.clone();
-        copy.recording = None;
+        (copy.recording, copy.hosts.logged) = (None, None);
         copy.listen(0);
         copy.keep_ledger(false);
         copy.record_durable_changes(false);
@@ -70,13 +70,14 @@ impl World {
     }
 
     /// A step is over.
-    pub(crate) fn let_recorder_look(&mut self) {
-        let (now_us, last) = (self.s.now_us, self.tape.last());
+    pub(crate) fn poll_recorder(&mut self) {
+        let Some(logged) = &mut self.hosts.logged else { return };
+        let (now_us, last) = (self.hosts.s.now_us, self.hosts.tape.last());
         let due = |recording: &mut Recording| {
-            now_us >= recording.due_us || recording.seen != last || !recording.logged.is_empty()
+            now_us >= recording.due_us || recording.seen != last || !logged.is_empty()
         };
         let Some(mut recording) = self.recording.take_if(due) else { return };
-        let mut logged = std::mem::take(&mut recording.logged);
+        let mut logged = std::mem::take(logged);
         logged.dedup();
         if let Some(recorder) = recording.own() {
             recording.due_us = recorder.look(self, &logged);

@@ -2,8 +2,9 @@
 
 use super::recording::{Recorded, check_of};
 use super::{App, TURN_LEN, next_key};
+use crate::sim::clients::client::Clients;
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::chunks::Chunks;
-use crate::sim::world::{Progress, World};
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -107,14 +108,12 @@ impl Apps {
     }
 }
 
-impl World {
-    /// Lets a runner answer for the apps of this world and of all its later states.
+impl Clients {
     pub fn run_apps_with(&mut self, runner: Rc<dyn Runner>) {
         self.apps.runner = Some(runner);
     }
 
-    /// Whether the next event is a turn that the runner has not answered yet. It is asked for it.
-    pub fn waits_for_app(&self) -> bool {
+    pub fn waits_for_app(&self, hosts: &Hosts) -> bool {
         let (Some(input), Some(runner)) = (self.apps.inputs.front(), &self.apps.runner) else { return false };
         let Some(app) = self.app(input.client) else { return false };
         let key = next_key(app.key, &input.line);
@@ -122,7 +121,7 @@ impl World {
             return false;
         }
         let turn = Turn {
-            name: &self.net.hosts[self.clients[input.client as usize].link.host as usize].name,
+            name: &hosts.net.hosts[self.all[input.client as usize].link.host as usize].name,
             code: &app.code,
             input: &input.line,
             key,
@@ -136,21 +135,5 @@ impl World {
         known.answers_len += TURN_LEN + answer.len();
         known.answers.insert(key, answer.into());
         false
-    }
-
-    /// As [`World::run_until_or_events`], but it stops where it [waits for an app](World::waits_for_app).
-    pub(crate) fn run_with_apps(&mut self, until_us: u64, events_max: u64) -> Progress {
-        let mut events = 0;
-        while events < events_max {
-            if self.waits_for_app() {
-                return Progress { events, reached: false };
-            }
-            if self.step_until(until_us).is_none() {
-                break;
-            }
-            events += 1;
-        }
-        // No event is left before the instant, or none may happen any more: this only moves time on, and says how far it is.
-        Progress { events, ..self.run_until_or_events(until_us, events_max - events) }
     }
 }

@@ -7,7 +7,7 @@
 //! and so does a scenario that carries them (`recording.rs`). Where an answer is not known, a [`Timeline`](crate::sim::Timeline) or a
 //! [`Player`](crate::sim::drivers::scenario::Player) waits for the runner. Without one, and in a copy of a world that runs ahead, the app falls silent.
 
-mod answers;
+pub(crate) mod answers;
 pub(crate) mod external;
 mod notes;
 mod protocol;
@@ -19,14 +19,14 @@ pub use answers::{Runner, Turn};
 pub use notes::CallNote;
 
 use crate::rng::Rng;
-use crate::sim::clients::client::{Client, Kind};
-use crate::sim::compat::setup::NAME_LEN_MAX;
+use crate::sim::clients::client::{Client, Clients, Kind};
+use crate::sim::clients::signs::Sign;
 use crate::sim::machines::queue::ConnRef;
 use crate::sim::machines::trace::TraceHash;
+use crate::sim::model::deployment::NAME_LEN_MAX;
 use crate::sim::model::fault::ANY_HOST;
-use crate::sim::observers::calls::Sign;
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::chunks::Chunks;
-use crate::sim::world::World;
 use recording::Recorded;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
@@ -128,38 +128,35 @@ impl App {
     }
 }
 
-impl World {
+impl Clients {
     fn app(&self, client: u32) -> Option<&App> {
-        match &self.clients.get(client as usize)?.kind {
+        match &self.all.get(client as usize)?.kind {
             Kind::App(app) => Some(app),
             _ => None,
         }
     }
 
     fn app_mut(&mut self, client: u32) -> Option<&mut App> {
-        match &mut self.clients.get_mut(client as usize)?.kind {
+        match &mut self.all.get_mut(client as usize)?.kind {
             Kind::App(app) => Some(Rc::make_mut(app)),
             _ => None,
         }
     }
 
-    /// The number of an app among the clients. Host names know no letter case.
-    pub fn app_number(&self, name: &str) -> Option<u32> {
-        let host = self.net.resolve(name)?;
+    pub fn app_number(&self, hosts: &Hosts, name: &str) -> Option<u32> {
+        let host = hosts.net.resolve(name)?;
         let is = |client: &Client| client.link.host == host && matches!(client.kind, Kind::App(_));
-        self.clients.iter().position(is).map(|at| at as u32)
+        self.all.iter().position(is).map(|at| at as u32)
     }
 
-    /// All apps, in the order in which they were first started.
-    pub fn apps(&self) -> Vec<AppView> {
-        (0..self.clients.len() as u32).filter_map(|client| self.app_view(client)).collect()
+    pub fn apps(&self, hosts: &Hosts) -> Vec<AppView> {
+        (0..self.all.len() as u32).filter_map(|client| self.app_view(hosts, client)).collect()
     }
 
-    /// The app with this number among the clients.
-    pub fn app_view(&self, client: u32) -> Option<AppView> {
+    pub fn app_view(&self, hosts: &Hosts, client: u32) -> Option<AppView> {
         let app = self.app(client)?;
         Some(AppView {
-            name: self.net.hosts[self.clients[client as usize].link.host as usize].name.clone(),
+            name: hosts.net.hosts[self.all[client as usize].link.host as usize].name.clone(),
             client,
             code: app.code.clone(),
             started_us: app.started_us,
@@ -167,58 +164,59 @@ impl World {
         })
     }
 
-    /// The last [`LOG_LINES_MAX`] lines that an app has printed since its start, oldest first.
-    pub fn app_log(&self, name: &str) -> impl DoubleEndedIterator<Item = &AppLine> + use<'_> {
-        self.app_number(name).and_then(|client| self.app(client)).into_iter().flat_map(|app| app.log.iter())
+    pub fn app_log(&self, hosts: &Hosts, name: &str) -> impl DoubleEndedIterator<Item = &AppLine> + use<'_> {
+        self.app_number(hosts, name)
+            .and_then(|client| self.app(client))
+            .into_iter()
+            .flat_map(|app| app.log.iter())
     }
 
     /// Returns how many turns an app has had since its last start.
-    pub(crate) fn app_turns(&self, name: &str) -> Option<usize> {
-        Some(self.app(self.app_number(name)?)?.answers.len())
+    pub fn app_turns(&self, hosts: &Hosts, name: &str) -> Option<usize> {
+        Some(self.app(self.app_number(hosts, name)?)?.answers.len())
     }
 
     /// Returns true if an app has missed a turn since its last start, because no JavaScript runs here.
-    pub(crate) fn app_was_silent(&self, name: &str) -> bool {
-        self.app_number(name).and_then(|client| self.app(client)).is_some_and(|app| app.was_silent)
+    pub fn app_was_silent(&self, hosts: &Hosts, name: &str) -> bool {
+        self.app_number(hosts, name).and_then(|client| self.app(client)).is_some_and(|app| app.was_silent)
     }
 
     /// The place of an app's last start in the list of actions.
-    pub(crate) fn app_start(&self, name: &str) -> Option<usize> {
-        Some(self.app(self.app_number(name)?)?.action)
+    pub fn app_start(&self, hosts: &Hosts, name: &str) -> Option<usize> {
+        Some(self.app(self.app_number(hosts, name)?)?.action)
     }
 
-    pub(crate) fn check_app(&self, name: &str, code: &str) -> Result<(), String> {
+    pub fn check_app(&self, hosts: &Hosts, name: &str, code: &str) -> Result<(), String> {
         if code.len() > CODE_LEN_MAX {
             return Err(format!("code can have at most {CODE_LEN_MAX} bytes, and this has {}", code.len()));
         }
-        if self.app_number(name).is_some() {
+        if self.app_number(hosts, name).is_some() {
             return Ok(());
         }
-        self.room_for_a_client()?;
+        self.check_capacity()?;
         if !(1..=NAME_LEN_MAX).contains(&name.len()) || name == ANY_HOST {
             return Err(format!("a code name must have 1 to {NAME_LEN_MAX} bytes, and cannot be *"));
         }
-        if self.is_name_taken(name) {
+        if self.is_name_taken(hosts, name) {
             return Err(format!("a host named `{name}` already exists; give the code another name"));
         }
         Ok(())
     }
 
-    pub(crate) fn running_app(&self, name: &str) -> Result<u32, String> {
+    pub fn running_app(&self, hosts: &Hosts, name: &str) -> Result<u32, String> {
         let runs = |client: &u32| {
             self.app(*client).is_some_and(|app| matches!(app.state, AppState::Running | AppState::Silent))
         };
-        self.app_number(name).filter(runs).ok_or_else(|| format!("no code named `{name}` is running"))
+        self.app_number(hosts, name).filter(runs).ok_or_else(|| format!("no code named `{name}` is running"))
     }
 
-    /// Starts code in place of what runs on that host. Its action is the last one in the list.
-    pub(crate) fn begin_app(&mut self, name: String, code: &str) -> u32 {
-        let action = self.actions.len() - 1;
+    /// Starts code in place of what runs on that host. `action` is its place in the list of actions.
+    pub fn begin_app(&mut self, hosts: &mut Hosts, action: usize, name: String, code: &str) -> u32 {
         let key = first_key(action, code);
         let app = Kind::App(Rc::new(App {
             code: code.into(),
             action,
-            started_us: self.s.now_us,
+            started_us: hosts.s.now_us,
             state: AppState::Running,
             was_silent: false,
             sockets: OrdMap::new(),
@@ -229,36 +227,36 @@ impl World {
             recording: self.apps.recording(key),
             log: Chunks::default(),
         }));
-        let client = match self.app_number(&name) {
+        let client = match self.app_number(hosts, &name) {
             Some(client) => {
-                self.end_app(client, AppState::Stopped);
-                if let Kind::App(before) = std::mem::replace(&mut self.clients[client as usize].kind, app) {
+                self.end_app(hosts, client, AppState::Stopped);
+                if let Kind::App(before) = std::mem::replace(&mut self.all[client as usize].kind, app) {
                     self.apps.replaced.push(Rc::new((before.action, before.answers.clone())));
                 }
                 client
             }
-            None => self.add_client(name, app),
+            None => self.add_client(hosts, name, app),
         };
-        self.take_signs(client, [Sign::Anew]);
+        self.report(client, Sign::Anew);
         // Not from the world's generator, so that other code at the same instant gets the same numbers.
-        let seed = Rng::new(self.setup.seed ^ self.s.now_us ^ u64::from(client) << 48).next_u64();
-        let line = protocol::start(self, seed);
+        let seed = Rng::new(hosts.setup.seed ^ hosts.s.now_us ^ u64::from(client) << 48).next_u64();
+        let line = protocol::start(hosts, seed);
         self.apps.post(client, None, line);
         client
     }
 
     /// An app's process is over: its connections close, and it hears nothing more.
-    pub(crate) fn end_app(&mut self, client: u32, state: AppState) {
+    pub fn end_app(&mut self, hosts: &mut Hosts, client: u32, state: AppState) {
         let Some(app) = self.app_mut(client) else { return };
         app.was_silent |= state == AppState::Silent;
         app.state = state;
         app.inputs.clear();
         for socket in std::mem::take(&mut app.sockets).into_values() {
-            self.net.close(&mut self.s, socket.conn, 0, true);
+            hosts.net.close(&mut hosts.s, socket.conn, 0, true);
         }
-        self.io(client).no_timer();
+        self.io(hosts, client).no_timer();
         self.apps.forget_inputs(client, None);
-        self.app_call(client, CallNote::Over);
+        self.app_call(hosts, client, CallNote::Over);
     }
 }
 

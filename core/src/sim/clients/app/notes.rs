@@ -1,7 +1,8 @@
 //! What an app says about its calls. It changes nothing in the run.
 
-use crate::sim::observers::calls::Sign;
-use crate::sim::world::World;
+use crate::sim::clients::client::Clients;
+use crate::sim::clients::signs::Sign;
+use crate::sim::processes::hosts::Hosts;
 
 /// A call as the code sees it, whatever the client library does in between.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,15 +32,19 @@ pub enum CallNote {
     Over,
 }
 
-impl World {
+impl Clients {
+    pub(super) fn report(&mut self, client: u32, sign: Sign) {
+        self.all[client as usize].link.signs.push(sign);
+    }
+
     /// An app says something about a call.
-    pub(crate) fn app_call(&mut self, client: u32, note: CallNote) {
+    pub fn app_call(&mut self, hosts: &Hosts, client: u32, note: CallNote) {
         let sign = match note {
-            CallNote::Began { id, line, args } => Sign::Began { id, line, args, at_us: self.s.now_us },
+            CallNote::Began { id, line, args } => Sign::Began { id, line, args, at_us: hosts.s.now_us },
             CallNote::Ended { id, result } => Sign::Ended { id, result },
             CallNote::Leaves { id } => Sign::Leaves { id },
             CallNote::Over => Sign::Over,
         };
-        self.take_signs(client, [sign]);
+        self.report(client, sign);
     }
 }

@@ -16,10 +16,10 @@ use super::CallNote;
 use crate::config::Config;
 use crate::config::text::split_args;
 use crate::host::NetError;
-use crate::sim::drivers::scenario::quote;
 use crate::sim::machines::net::Notice;
-use crate::sim::processes::program::ProgramKind;
-use crate::sim::world::World;
+use crate::sim::model::program::ProgramKind;
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::support::text::quote;
 use std::fmt::Write;
 use std::str::FromStr;
 
@@ -94,9 +94,9 @@ impl Effect {
 }
 
 /// The first input: the app's seed, the wall clock at the instant 0, and all nodes.
-pub(super) fn start(world: &World, seed: u64) -> String {
-    let mut line = format!("{} start {seed} {}", world.now_us(), world.setup.wall_us);
-    for (process, node) in world.procs.iter().zip(&world.setup.nodes).filter(|(process, _)| !process.removed)
+pub(super) fn start(hosts: &Hosts, seed: u64) -> String {
+    let mut line = format!("{} start {seed} {}", hosts.s.now_us, hosts.setup.wall_us);
+    for (process, node) in hosts.procs.iter().zip(&hosts.setup.nodes).filter(|(process, _)| !process.removed)
     {
         let is_cluster = || match process.node() {
             Some(running) => running.cluster().is_some(),

@@ -4,9 +4,9 @@
 //! else than it did then, because somebody has broken something else: the rest of the recording is not used. Whole keys would not fit into a link.
 
 use super::first_key;
-use crate::sim::model::fault::Action;
+use crate::sim::clients::client::Clients;
+use crate::sim::model::op::Action;
 use crate::sim::support::chunks::Chunks;
-use crate::sim::world::World;
 use std::fmt::Write;
 use std::rc::Rc;
 
@@ -47,20 +47,20 @@ fn print(turns: &Chunks<Recorded>) -> String {
     text
 }
 
-impl World {
+impl Clients {
     /// Takes the recording out of the action that is about to be done. The list of actions and the hash of the run do not have it.
-    pub(crate) fn take_recording(&self, action: &mut Action) {
+    pub fn take_recording(&self, place: usize, action: &mut Action) {
         if let Action::StartApp { code, sent, .. } = action
             && !sent.is_empty()
         {
-            self.apps.keep_recording(first_key(self.actions.len(), code), parse(&std::mem::take(sent)));
+            self.apps.keep_recording(first_key(place, code), parse(&std::mem::take(sent)));
         }
     }
 
     /// What each app has answered, with the place of its start in the list of actions. Nothing if that is too much for a scenario.
-    pub(crate) fn recordings(&self) -> Vec<(usize, String)> {
+    pub fn recordings(&self) -> Vec<(usize, String)> {
         let replaced = self.apps.replaced.iter().map(|replaced| (replaced.0, &replaced.1));
-        let present = (0..self.clients.len() as u32).filter_map(|client| self.app(client));
+        let present = (0..self.all.len() as u32).filter_map(|client| self.app(client));
         let all = replaced.chain(present.map(|app| (app.action, &app.answers)));
         let (mut recordings, mut len, mut lines) = (Vec::new(), 0, 0);
         for (action, turns) in all {

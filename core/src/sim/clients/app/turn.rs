@@ -4,10 +4,13 @@ use super::protocol::{self, Effect};
 use super::recording::{Recorded, check_of};
 use super::{AppLine, AppState, LOG_LINES_MAX, Socket, TURN_LEN, TURNS_LEN_MAX, next_key};
 use crate::resp::show_requests;
+use crate::sim::clients::client::Clients;
+use crate::sim::clients::signs::Sign;
 use crate::sim::clients::terminal::loopback;
 use crate::sim::machines::net::{Notice, Owner};
-use crate::sim::observers::calls::Sign;
-use crate::sim::world::World;
+use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::deployment::is_loopback;
+use crate::sim::processes::hosts::Hosts;
 use std::net::IpAddr;
 
 /// How many connections an app can have at a time: some to each node of the largest cluster.
@@ -17,36 +20,39 @@ fn failed(text: String) -> AppState {
     AppState::Failed { line: 0, column: 0, text }
 }
 
-impl World {
+impl Clients {
     /// An app's timer is due.
-    pub(crate) fn app_timer(&mut self, client: u32) {
-        self.apps.post(client, None, protocol::timer(self.s.now_us));
+    pub fn app_timer(&mut self, hosts: &Hosts, client: u32) {
+        self.apps.post(client, None, protocol::timer(hosts.s.now_us));
     }
 
     /// The network tells an app something about one of its sockets.
-    pub(crate) fn app_event(&mut self, client: u32, socket: u32, notice: &Notice) {
+    pub fn app_event(&mut self, hosts: &Hosts, client: u32, socket: u32, notice: &Notice) {
         let Some(&Socket { conn, is_by_name }) = self.app(client).and_then(|app| app.sockets.get(&socket))
         else {
             return;
         };
-        match notice {
-            Notice::Data(bytes) if self.watch.on() => self.watch_reply(Some(conn), bytes.len()),
-            Notice::Closed(_) => drop(self.app_mut(client).map(|app| app.sockets.remove(&socket))),
-            _ => {}
+        if let (Notice::Closed(_), Some(app)) = (notice, self.app_mut(client)) {
+            app.sockets.remove(&socket);
         }
-        self.take_signs(client, Sign::of(conn, notice));
-        if let Some(line) = protocol::heard(self.s.now_us, socket, is_by_name, notice) {
+        self.all[client as usize].link.signs.extend(Sign::of(conn, notice));
+        if let Some(line) = protocol::heard(hosts.s.now_us, socket, is_by_name, notice) {
             self.apps.post(client, Some(socket), line);
         }
     }
 
+    /// Returns the connection of a socket.
+    pub fn app_connection(&self, client: u32, socket: u32) -> Option<ConnRef> {
+        Some(self.app(client)?.sockets.get(&socket)?.conn)
+    }
+
     /// The turn that is due. Gives whose it was.
-    pub(crate) fn app_turn(&mut self) -> Option<u32> {
+    pub fn app_turn(&mut self, hosts: &mut Hosts) -> Option<u32> {
         let input = self.apps.inputs.pop_front()?;
         let (client, app) = (input.client, self.app(input.client)?);
         let key = next_key(app.key, &input.line);
         let Some(answer) = self.apps.answer(app, key) else {
-            self.end_app(client, AppState::Silent);
+            self.end_app(hosts, client, AppState::Silent);
             return Some(client);
         };
         let app = self.app_mut(client)?;
@@ -60,7 +66,7 @@ impl World {
         app.answers.push(Recorded { check: check_of(key), answer: answer.clone() });
         let is_too_long = app.turns_len > TURNS_LEN_MAX;
         let mut lines = answer.lines().filter(|line| !line.trim().is_empty());
-        let end = lines.find_map(|line| self.carry_out_effect(client, line)).or_else(|| {
+        let end = lines.find_map(|line| self.execute_effect(hosts, client, line)).or_else(|| {
             let megabytes = TURNS_LEN_MAX >> 20;
             is_too_long.then(|| {
                 failed(format!(
@@ -70,39 +76,41 @@ impl World {
             })
         });
         if let Some(state) = end {
-            self.end_app(client, state);
+            self.end_app(hosts, client, state);
         }
         Some(client)
     }
 
     /// Carries out a line of an answer. Gives the app's last state if it ends with that.
-    fn carry_out_effect(&mut self, client: u32, line: &str) -> Option<AppState> {
+    fn execute_effect(&mut self, hosts: &mut Hosts, client: u32, line: &str) -> Option<AppState> {
         let Some(effect) = Effect::parse(line) else {
             return Some(failed(
                 "The scenario's recording of this code is corrupt. Run the code again.".into(),
             ));
         };
         match effect {
-            Effect::Connect { socket, host, port } => return self.connect_app(client, socket, &host, port),
+            Effect::Connect { socket, host, port } => {
+                return self.connect_app(hosts, client, socket, &host, port);
+            }
             Effect::Send { socket, bytes } => {
                 // The code may write to a socket whose end it has not heard of yet.
-                let conn = self.app(client)?.sockets.get(&socket)?.conn;
-                self.take_signs(client, [Sign::Sent { conn, bytes: bytes.clone() }]);
-                let mut io = self.io(client);
+                let conn = self.app_connection(client, socket)?;
+                self.report(client, Sign::Sent { conn, bytes: bytes.clone() });
+                let mut io = self.io(hosts, client);
                 io.link.conn = Some(conn);
                 io.send(bytes, |bytes| show_requests(bytes).join("; "));
                 io.link.conn = None;
             }
             Effect::Keepalive { socket, seconds } => {
-                let conn = self.app(client)?.sockets.get(&socket)?.conn;
-                self.net.set_keepalive(conn, seconds);
+                let conn = self.app_connection(client, socket)?;
+                hosts.net.set_keepalive(conn, seconds);
             }
-            Effect::Close { socket } => self.close_app_socket(client, socket),
-            Effect::Wake { delay_us: Some(us) } => self.io(client).timer(us),
-            Effect::Wake { delay_us: None } => self.io(client).no_timer(),
-            Effect::Call(note) => self.app_call(client, note),
+            Effect::Close { socket } => self.close_app_socket(hosts, client, socket),
+            Effect::Wake { delay_us: Some(us) } => self.io(hosts, client).timer(us),
+            Effect::Wake { delay_us: None } => self.io(hosts, client).no_timer(),
+            Effect::Call(note) => self.app_call(hosts, client, note),
             Effect::Print { line, is_warning, text } => {
-                let at_us = self.s.now_us;
+                let at_us = hosts.s.now_us;
                 let log = &mut self.app_mut(client)?.log;
                 let number = log.last().map_or(1, |last| last.number + 1);
                 log.push(AppLine { number, at_us, line, is_warning, text: text.into() });
@@ -117,38 +125,45 @@ impl World {
     }
 
     /// Begins to connect. Gives the app's last state if it has too many connections.
-    fn connect_app(&mut self, client: u32, socket: u32, host: &str, port: u16) -> Option<AppState> {
-        self.close_app_socket(client, socket);
+    fn connect_app(
+        &mut self,
+        hosts: &mut Hosts,
+        client: u32,
+        socket: u32,
+        host: &str,
+        port: u16,
+    ) -> Option<AppState> {
+        self.close_app_socket(hosts, client, socket);
         if self.app(client)?.sockets.len() >= SOCKETS_MAX {
             return Some(failed(format!(
                 "The code has {SOCKETS_MAX} connections open. Use one client for all calls, or close the others."
             )));
         }
         // Only a loopback address is looked up among the nodes.
-        let nodes = self.present().filter(|_| loopback::is_loopback(host));
+        let nodes = hosts.present().filter(|_| is_loopback(host));
         let nodes: Vec<_> = nodes.map(|(_, process)| (process.ip.clone(), process.port)).collect();
-        let from = self.clients[client as usize].link.host;
+        let from = self.all[client as usize].link.host;
         let mut to = loopback::machine(host, port, None, &nodes).to_owned();
-        if loopback::is_loopback(&to) && self.net.resolve(&to).is_none() {
+        if is_loopback(&to) && hosts.net.resolve(&to).is_none() {
             // Of several nodes with this port it means the first, as REDIS_URL does. If none has it, the app's own machine refuses.
             let first = nodes.iter().find(|(_, own)| *own == port).map(|(ip, _)| ip);
-            to.clone_from(first.unwrap_or(&self.net.hosts[from as usize].ip));
+            to.clone_from(first.unwrap_or(&hosts.net.hosts[from as usize].ip));
         }
         let conn =
-            self.net.connect(&mut self.s, from, Owner::App { client, socket, keepalive_s: 0 }, &to, port);
-        self.take_signs(client, [Sign::Opened { conn, host: to, port }]);
+            hosts.net.connect(&mut hosts.s, from, Owner::App { client, socket, keepalive_s: 0 }, &to, port);
+        self.report(client, Sign::Opened { conn, host: to, port });
         // A stale address is no failed lookup.
         let is_by_name =
-            host.parse::<IpAddr>().is_err() && !matches!(self.net.outdated_address(from, host), Ok(Some(_)));
+            host.parse::<IpAddr>().is_err() && !matches!(hosts.net.outdated_address(from, host), Ok(Some(_)));
         self.app_mut(client)?.sockets.insert(socket, Socket { conn, is_by_name });
         None
     }
 
-    fn close_app_socket(&mut self, client: u32, socket: u32) {
+    fn close_app_socket(&mut self, hosts: &mut Hosts, client: u32, socket: u32) {
         self.apps.forget_inputs(client, Some(socket));
         if let Some(Socket { conn, .. }) = self.app_mut(client).and_then(|app| app.sockets.remove(&socket)) {
-            self.net.close(&mut self.s, conn, 0, true);
-            self.take_signs(client, [Sign::Closed { conn, error: None }]);
+            hosts.net.close(&mut hosts.s, conn, 0, true);
+            self.report(client, Sign::Closed { conn, error: None });
         }
     }
 }

@@ -8,22 +8,13 @@ mod plan;
 
 pub(crate) use mover::Mover;
 
-use crate::sim::clients::client::{ClientEvent, Kind};
+use crate::sim::clients::client::{Clients, Kind};
 use crate::sim::clients::terminal::TermLine;
-use crate::sim::world::World;
-use serde::{Deserialize, Serialize};
+use crate::sim::model::op::Login;
+use crate::sim::processes::hosts::Hosts;
 
 /// The name of the host that moves slots, for faults of its links.
 pub const HOST: &str = "slot-mover";
-
-/// What a move logs in with on every node, in place of the node's `requirepass`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Login {
-    /// The ACL user.
-    pub user: String,
-    /// One of that user's passwords.
-    pub password: String,
-}
 
 /// How far a move is.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,44 +34,40 @@ pub struct SlotMove {
     pub ended: Option<Result<(), String>>,
 }
 
-impl World {
-    /// The move that runs, or else the last one.
+impl Clients {
     pub fn slot_move(&self) -> Option<SlotMove> {
         self.mover().map(|(_, mover)| mover.status())
     }
 
-    /// Whether a move runs.
     pub fn moves_slots(&self) -> bool {
         self.mover().is_some_and(|(_, mover)| mover.runs())
     }
 
-    /// How many commands and replies all moves have had.
     pub fn slot_move_line_count(&self) -> u64 {
         self.mover().map_or(0, |(_, mover)| mover.transcript.count)
     }
 
-    /// The commands and replies after the first `seen`, as a terminal prints them, each with the number of its node. Only the last few hundred
-    /// are kept.
     pub fn slot_move_lines(&self, seen: u64) -> impl Iterator<Item = &(u32, TermLine)> {
         self.mover().into_iter().flat_map(move |(_, mover)| mover.transcript.after(seen))
     }
 
     /// The client that moves slots, with its number. The first move makes it.
-    fn mover(&self) -> Option<(u32, &Mover)> {
-        (0..).zip(&*self.clients).find_map(|(number, client)| match &client.kind {
+    pub(crate) fn mover(&self) -> Option<(u32, &Mover)> {
+        (0..).zip(&*self.all).find_map(|(number, client)| match &client.kind {
             Kind::Mover(mover) => Some((number, &**mover)),
             _ => None,
         })
     }
 
     /// Begins a move that was checked; gives the number of its client.
-    pub(crate) fn begin_slot_move(
+    pub fn begin_slot_move(
         &mut self,
+        hosts: &mut Hosts,
         slots: &[(u16, u16)],
         to: &str,
         login: Option<Login>,
     ) -> Option<u32> {
-        let mut plan = self.plan_slot_move(slots, to).ok()?;
+        let mut plan = self.plan_slot_move(hosts, slots, to).ok()?;
         if let Some(Login { user, password }) = login {
             for master in &mut plan.masters {
                 (master.user, master.password) = (Some(user.clone()), Some(password.clone().into_bytes()));
@@ -90,19 +77,12 @@ impl World {
         let client = match self.mover() {
             Some((client, before)) => {
                 mover.transcript = before.transcript.clone();
-                self.clients[client as usize].kind = Kind::Mover(mover);
+                self.all[client as usize].kind = Kind::Mover(mover);
                 client
             }
-            None => self.add_client(HOST.to_owned(), Kind::Mover(mover)),
+            None => self.add_client(hosts, HOST.to_owned(), Kind::Mover(mover)),
         };
-        self.client_event(client, ClientEvent::Timer);
-        Some(client)
-    }
 
-    /// Ends the move after the command that runs now.
-    pub(crate) fn stop_slot_move(&mut self) {
-        if let Some((client, _)) = self.mover() {
-            self.client_event(client, ClientEvent::Interrupt);
-        }
+        Some(client)
     }
 }

@@ -1,8 +1,9 @@
 //! Which slots come from which master, as the target sees the cluster.
 
 use super::HOST;
+use crate::sim::clients::client::Clients;
 use crate::sim::clients::cluster_cli::{Master, Move};
-use crate::sim::world::World;
+use crate::sim::processes::hosts::Hosts;
 use crate::store::slot::SLOTS;
 
 /// The place of the target among the masters of a plan.
@@ -31,13 +32,13 @@ fn each_slot(ranges: &[(u16, u16)]) -> Result<impl Iterator<Item = u16>, String>
     Ok((0..SLOTS).filter(move |&slot| chosen[usize::from(slot)]))
 }
 
-impl World {
+impl Clients {
     /// Plans a move, or says in a sentence why it cannot begin.
-    pub(crate) fn plan_slot_move(&self, slots: &[(u16, u16)], to: &str) -> Result<MovePlan, String> {
-        self.check_mover()?;
-        let target = self.node_named(to)?;
-        let mut masters = vec![self.master_for_move(target)?];
-        let known = self
+    pub fn plan_slot_move(&self, hosts: &Hosts, slots: &[(u16, u16)], to: &str) -> Result<MovePlan, String> {
+        self.check_mover(hosts)?;
+        let target = hosts.node_named(to)?;
+        let mut masters = vec![master_for_move(hosts, target)?];
+        let known = hosts
             .node_at(target)
             .and_then(|node| node.cluster_view())
             .map_or_else(Vec::new, |view| view.nodes);
@@ -49,77 +50,77 @@ impl World {
             })?;
             let source = masters.iter().position(|master| master.id == owner.name).unwrap_or(masters.len());
             if source == masters.len() {
-                let node = self.node_of_id(&owner.name);
+                let node = hosts.node_of_id(&owner.name);
                 let node = node.ok_or_else(|| format!("{to} does not know the owner of slot {slot}."))?;
-                let master = self.master_for_move(node)?;
+                let master = master_for_move(hosts, node)?;
                 if master.id != owner.name {
                     return Err(format!("{} has a new ID, and no longer owns slot {slot}.", master.name));
                 }
                 masters.push(master);
             }
             if source != TARGET {
-                self.check_databases(slot, &masters[source], &masters[TARGET])?;
+                check_databases(hosts, slot, &masters[source], &masters[TARGET])?;
                 moves.push(Move { slot, source, target: TARGET });
             }
         }
         if moves.is_empty() {
             return Err(format!("{to} already owns all of these slots."));
         }
-        for node in 0..self.procs.len() as u32 {
+        for node in 0..hosts.procs.len() as u32 {
             if masters.iter().all(|master| master.node != node) {
-                masters.extend(self.master_for_move(node));
+                masters.extend(master_for_move(hosts, node));
             }
         }
         Ok(MovePlan { masters, moves })
     }
 
-    /// Refuses a slot with keys in a database that the target lacks. MIGRATE would fail, and leave copies in the target's other databases.
-    fn check_databases(&self, slot: u16, source: &Master, target: &Master) -> Result<(), String> {
-        let databases = self.node_at(source.node).map_or(&[][..], |node| node.databases());
-        match (target.databases..source.databases).find(|&db| databases[db].slot_len(slot) > 0) {
-            Some(db) => Err(format!(
-                "Slot {slot} has keys in database {db}, which {} does not have. Give it the same `cluster-databases` as {}.",
-                target.name, source.name
-            )),
-            None => Ok(()),
-        }
-    }
-
     /// Whether the client that moves slots is free, or can be made.
-    fn check_mover(&self) -> Result<(), String> {
+    fn check_mover(&self, hosts: &Hosts) -> Result<(), String> {
         match self.mover() {
             Some((_, mover)) if mover.runs() => {
                 Err("Another move is still running. Wait, or stop it first.".into())
             }
             Some(_) => Ok(()),
-            None if self.host_named(HOST).is_ok() => {
+            None if hosts.host_named(HOST).is_ok() => {
                 Err(format!("Moving slots needs the name `{HOST}`. Give that host another name."))
             }
-            None => self.room_for_a_client(),
+            None => self.check_capacity(),
         }
     }
+}
 
-    fn master_for_move(&self, node: u32) -> Result<Master, String> {
-        let process = &self.procs[node as usize];
-        process.must_hold_data()?;
-        let name = process.name.clone();
-        let server = self.node_at(node).ok_or_else(|| format!("{name} is down. Start it first."))?;
-        let cluster =
-            server.cluster().ok_or_else(|| format!("{name} is not in cluster mode, so it has no slots."))?;
-        if cluster.myself().slaveof.is_some() {
-            return Err(format!("{name} is a replica and cannot own slots. Choose a master."));
-        }
-        let password = server.config().requirepass.as_deref().map(<[u8]>::to_vec);
-        let id = cluster.myself().name.to_string();
-        Ok(Master {
-            node,
-            name,
-            id,
-            ip: process.ip.clone(),
-            port: process.port,
-            databases: server.cluster_databases(),
-            user: None,
-            password,
-        })
+/// Refuses a slot with keys in a database that the target lacks. MIGRATE would fail, and leave copies in the target's other databases.
+fn check_databases(hosts: &Hosts, slot: u16, source: &Master, target: &Master) -> Result<(), String> {
+    let databases = hosts.node_at(source.node).map_or(&[][..], |node| node.databases());
+    match (target.databases..source.databases).find(|&db| databases[db].slot_len(slot) > 0) {
+        Some(db) => Err(format!(
+            "Slot {slot} has keys in database {db}, which {} does not have. Give it the same `cluster-databases` as {}.",
+            target.name, source.name
+        )),
+        None => Ok(()),
     }
+}
+
+fn master_for_move(hosts: &Hosts, node: u32) -> Result<Master, String> {
+    let process = &hosts.procs[node as usize];
+    process.must_hold_data()?;
+    let name = process.name.clone();
+    let server = hosts.node_at(node).ok_or_else(|| format!("{name} is down. Start it first."))?;
+    let cluster =
+        server.cluster().ok_or_else(|| format!("{name} is not in cluster mode, so it has no slots."))?;
+    if cluster.myself().slaveof.is_some() {
+        return Err(format!("{name} is a replica and cannot own slots. Choose a master."));
+    }
+    let password = server.config().requirepass.as_deref().map(<[u8]>::to_vec);
+    let id = cluster.myself().name.to_string();
+    Ok(Master {
+        node,
+        name,
+        id,
+        ip: process.ip.clone(),
+        port: process.port,
+        databases: server.cluster_databases(),
+        user: None,
+        password,
+    })
 }

@@ -2,15 +2,10 @@
 //! terminal too. So a loopback address means the node that the terminal belongs to, or else the one that listens on that port.
 
 use crate::sim::clients::cluster_cli::Options;
-use crate::sim::compat::setup::is_shared;
+use crate::sim::model::deployment::is_loopback;
 
 /// A node's address.
 type Address = (String, u16);
-
-/// Whether a host is `localhost` or a loopback address.
-pub(crate) fn is_loopback(host: &str) -> bool {
-    host == "localhost" || is_shared(host)
-}
 
 /// The machine that `host` means together with `port`, for a terminal of the node `own`, or of the whole cluster. `host` itself if it is no
 /// loopback address, and if no node or more than one listens on that port.

@@ -23,10 +23,12 @@ use crate::config::text::split_args;
 use crate::host::NetError;
 use crate::resp::Value;
 use crate::sim::clients::client::{ClientEvent, Io};
-use crate::sim::observers::calls::{self, Sign};
+use crate::sim::clients::command;
+use crate::sim::clients::signs::Sign;
+use crate::sim::model::deployment::is_loopback;
+use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::named_masters;
 use crate::sim::processes::process::Process;
-use crate::sim::processes::program::ProgramKind;
 use crate::sim::support::chunks::Chunks;
 use crate::version::Version;
 use print::{may_run_twice, prints_raw, waits_by_design};
@@ -445,7 +447,7 @@ impl Terminal {
                 let host = String::from_utf8_lossy(&args[1]);
                 self.port = std::str::from_utf8(&args[2]).ok().and_then(|p| p.parse().ok()).unwrap_or(0);
                 self.ip = loopback::machine(&host, self.port, self.own(), &self.nodes).to_owned();
-                self.is_in_pod = self.has_pods && loopback::is_loopback(&host);
+                self.is_in_pod = self.has_pods && is_loopback(&host);
                 io.disconnect();
                 self.forget_connection();
                 return;
@@ -521,7 +523,7 @@ impl Terminal {
             return;
         }
         if self.current.is_some() && (self.mode != Mode::Commands || !matches!(reply, Value::Push(_))) {
-            tell_result(io, error.clone().map_or_else(|| Ok(calls::text_of(&reply)), Err));
+            tell_result(io, error.clone().map_or_else(|| Ok(command::text_of(&reply)), Err));
         }
         if self.mode != Mode::Commands {
             if error.is_some() {

@@ -1,8 +1,8 @@
 //! kubectl in a terminal. In a world with pods, a line that starts with it goes to the operator's shell (`sim::kubernetes`).
 
 use super::{ANSWER_LEN_MAX, TermKind, Terminal};
-use crate::sim::clients::client::{ClientEvent, Kind};
-use crate::sim::world::World;
+use crate::sim::clients::client::{Clients, Kind};
+use crate::sim::processes::hosts::Hosts;
 
 /// The result of the last kubectl line in a terminal.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -76,26 +76,22 @@ impl Terminal {
     }
 }
 
-impl World {
-    /// Passes a terminal's line on to the shell, if it has one.
-    pub(crate) fn follow_shell_order(&mut self, client: u32) {
-        let Kind::Terminal(terminal) = &mut self.clients[client as usize].kind else { return };
-        if let Some(line) = terminal.shell.as_mut().and_then(|shell| shell.order.take()) {
-            self.run_shell_line(client, line);
-        }
+impl Clients {
+    /// Takes the line that a terminal has for the shell. An inner `None` interrupts the running line.
+    pub fn take_shell_order(&mut self, client: u32) -> Option<Option<String>> {
+        let Kind::Terminal(terminal) = &mut self.all[client as usize].kind else { return None };
+        terminal.shell.as_mut()?.order.take()
     }
 
     /// A terminal's line has ended in the shell.
-    pub(crate) fn end_shell_line(&mut self, client: u32, status: i32) {
-        let Kind::Terminal(terminal) = &mut self.clients[client as usize].kind else { return };
+    pub fn set_shell_status(&mut self, hosts: &Hosts, client: u32, status: i32) {
+        let Kind::Terminal(terminal) = &mut self.all[client as usize].kind else { return };
         let Some(shell) = &mut terminal.shell else { return };
         (shell.is_running, shell.result.status) = (false, status);
         if let rest @ [_, ..] = std::mem::take(&mut shell.unfinished).as_bytes() {
-            terminal.print(self.s.now_us, TermKind::Reply, String::from_utf8_lossy(rest));
+            terminal.print(hosts.s.now_us, TermKind::Reply, String::from_utf8_lossy(rest));
         }
         // A notice on the standard error is no failure.
         terminal.answer.error = status != 0;
-        // A terminal ignores this event, and then takes its next line.
-        self.client_event(client, ClientEvent::Disconnect);
     }
 }

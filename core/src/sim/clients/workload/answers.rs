@@ -3,9 +3,9 @@
 //! A workload's figures are those of all its nodes together; a node that is slow, or behind a slow link, does not show in them where it is
 //! one of hundreds. What is kept for a node is two histograms that take turns: one is filled while the other still tells.
 
-use crate::sim::clients::client::Kind;
+use crate::sim::clients::client::{Clients, Kind};
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::histogram::Histogram;
-use crate::sim::world::World;
 use std::rc::Rc;
 
 /// After so long the histogram that is filled becomes the one that tells, in virtual microseconds.
@@ -52,17 +52,15 @@ impl Answers {
     }
 }
 
-impl World {
-    /// How long the clients of all workloads have waited, in microseconds, for each operation that a node answered in the last five to ten
-    /// virtual seconds: since it was sent to that node, so that one node's delay does not show at another. Never changes the run.
-    pub fn answers(&self, node: u32) -> Histogram {
+impl Clients {
+    pub fn answers(&self, hosts: &Hosts, node: u32) -> Histogram {
         let mut sum = Histogram::default();
-        let Some(process) = self.procs.get(node as usize) else { return sum };
-        for client in &*self.clients {
+        let Some(process) = hosts.procs.get(node as usize) else { return sum };
+        for client in &*self.all {
             let Kind::Load(load) = &client.kind else { continue };
-            let hosts = [Some(&process.ip), process.is_pod.then_some(&process.name)].into_iter().flatten();
-            for number in hosts.filter_map(|host| load.directory.known(host, process.port)) {
-                load.answers.add_to(number, self.s.now_us, &mut sum);
+            let names = [Some(&process.ip), process.is_pod.then_some(&process.name)].into_iter().flatten();
+            for number in names.filter_map(|host| load.directory.known(host, process.port)) {
+                load.answers.add_to(number, hosts.s.now_us, &mut sum);
             }
         }
         sum
@@ -72,8 +70,9 @@ impl World {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::clients::workload::{Pace, Workload};
     use crate::sim::model::fault::{Delay, Link};
+    use crate::sim::model::workload::Pace;
+    use crate::sim::model::workload::Workload;
     use crate::sim::{Fault, Setup};
 
     #[test]

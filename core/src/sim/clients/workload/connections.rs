@@ -3,7 +3,7 @@
 use super::load::{Load, Timer};
 use crate::resp::{Decoder, encode_command};
 use crate::sim::clients::client::Io;
-use crate::sim::machines::net::Owner;
+use crate::sim::machines::net::{LoadConn, Owner};
 use crate::sim::machines::queue::ConnRef;
 use crate::store::slot::key_slot;
 use std::collections::VecDeque;
@@ -13,13 +13,6 @@ use std::rc::Rc;
 const SUBSCRIPTION: u16 = u16::MAX;
 /// The place of a subscription at a Sentinel. These are among the first client's connections.
 pub(super) const LISTENER: u16 = u16::MAX - 1;
-
-/// A connection of a workload, as its network events name it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LoadConn {
-    pub index: u32,
-    pub generation: u32,
-}
 
 /// What a reply is to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! Chance: which operation, key and value comes next. All of it from the workload's own generator, so that what the clients want does
 //! not depend on what the network does.
 
-use super::{Distribution, Keys, Sizes, Workload};
 use crate::rng::Rng;
+use crate::sim::model::workload::{Distribution, Keys, Sizes, Workload};
 use crate::store::slot::key_slot;
 use serde::{Deserialize, Serialize};
 use std::fmt::Write as _;

@@ -8,7 +8,7 @@ use super::load::Load;
 use super::requests::write_op;
 use crate::resp::split_requests;
 use crate::sim::clients::client::Io;
-use crate::sim::observers::calls::{self, SLOW_US, Sign};
+use crate::sim::clients::signs::{self, SLOW_US, Sign};
 use std::rc::Rc;
 
 /// How many operations a second are followed, and how many more that meet trouble.
@@ -119,14 +119,14 @@ impl Load {
     pub(super) fn tell_reply(&mut self, io: &mut Io<'_>, index: u32) {
         let op = &self.ops[index as usize];
         if self.is_followed(index) || op.error.is_some() || io.now_us() >= op.sent_us + SLOW_US {
-            let answered = || calls::Outcome::Answered(text_of(&op.seen));
-            let outcome = op.error.as_deref().map_or_else(answered, calls::Outcome::of_error);
+            let answered = || signs::Outcome::Answered(text_of(&op.seen));
+            let outcome = op.error.as_deref().map_or_else(answered, signs::Outcome::of_error);
             self.tell_outcome(io, index, outcome);
         }
     }
 
     /// The attempt of an operation has ended. If it was not followed, it has met trouble.
-    pub(super) fn tell_outcome(&mut self, io: &mut Io<'_>, index: u32, outcome: calls::Outcome) {
+    pub(super) fn tell_outcome(&mut self, io: &mut Io<'_>, index: u32, outcome: signs::Outcome) {
         let op = &mut self.ops[index as usize];
         if let (Followed::NotYet, Some(conn)) = (op.followed, op.conn) {
             op.followed = Followed::No;
@@ -152,7 +152,7 @@ impl Load {
             Outcome::Error(why) => Err(why.to_string()),
             Outcome::Unknown(why) => Err(format!("{why}; it may have been executed")),
         };
-        io.tell(Sign::Came { id: index.into(), outcome: calls::Outcome::GivenUp });
+        io.tell(Sign::Came { id: index.into(), outcome: signs::Outcome::GivenUp });
         io.tell(Sign::Ended { id: index.into(), result });
     }
 

@@ -172,7 +172,8 @@ impl SlotMap {
 mod tests {
     use super::*;
     use crate::resp::Decoder;
-    use crate::sim::machines::net::{Net, NetSetup};
+    use crate::sim::machines::net::Net;
+    use crate::sim::model::hardware::NetSetup;
 
     #[test]
     fn the_map_is_what_cluster_slots_says() {

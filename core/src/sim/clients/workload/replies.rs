@@ -1,6 +1,6 @@
 //! What clients make of what they hear: replies, redirections, errors, closed connections, and nothing at all.
 
-use super::connections::{Await, LoadConn};
+use super::connections::Await;
 use super::discovery::Discovery;
 use super::draw::Op;
 use super::history::{Outcome, Seen, WriteId};
@@ -11,8 +11,8 @@ use super::traffic::Way;
 use crate::host::NetError;
 use crate::resp::Value;
 use crate::sim::clients::client::Io;
-use crate::sim::machines::net::Notice;
-use crate::sim::observers::calls;
+use crate::sim::clients::signs;
+use crate::sim::machines::net::{LoadConn, Notice};
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -272,7 +272,7 @@ impl Load {
         self.doubt_master(client, node);
         for what in &awaits {
             if let Await::Op(op) = *what {
-                self.tell_outcome(io, op, calls::Outcome::of_close(error));
+                self.tell_outcome(io, op, signs::Outcome::of_close(error));
             }
         }
         for what in awaits {
@@ -306,7 +306,7 @@ impl Load {
                     Some(conn) => {
                         if self.conns[conn as usize].up && !self.ops[index as usize].op.writes() {
                             self.conns[conn as usize].awaits.retain(|other| *other != Await::Op(index));
-                            self.tell_outcome(io, index, calls::Outcome::GivenUp);
+                            self.tell_outcome(io, index, signs::Outcome::GivenUp);
                             self.end_op(io, index, Outcome::Error("timeout".into()));
                         }
                         self.give_up(io, conn, "timeout");

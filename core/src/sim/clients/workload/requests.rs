@@ -18,7 +18,11 @@ fn write_script(op: &OpState, script: &Script, args: &[&str], out: &mut Vec<u8>)
 }
 
 /// Writes the commands of an operation; gives how many replies they have.
-pub(super) fn write_op(op: &OpState, wait: Option<super::Wait>, out: &mut Vec<u8>) -> u32 {
+pub(super) fn write_op(
+    op: &OpState,
+    wait: Option<crate::sim::model::workload::Wait>,
+    out: &mut Vec<u8>,
+) -> u32 {
     // Before Rust 1.95 the first word would give its type, an array of its length, to all others.
     let encode_command = |out: &mut Vec<u8>, words: &[&[u8]]| encode_command(out, words);
     let mut replies = 1;

@@ -8,9 +8,9 @@ use super::draw::Op;
 use super::history::Outcome;
 use super::map::Directory;
 use super::stats::Measured;
-use crate::sim::clients::client::Kind;
+use crate::sim::clients::client::{Clients, Kind};
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::histogram::Histogram;
-use crate::sim::world::World;
 use std::rc::Rc;
 
 /// How long what happened between clients and a node is told, in virtual microseconds.
@@ -141,13 +141,12 @@ impl Load {
     }
 }
 
-impl World {
-    /// What there is to draw of each workload, in the order in which they were first started. Never changes the run.
-    pub fn traffic(&self) -> Vec<Traffic> {
+impl Clients {
+    pub fn traffic(&self, hosts: &Hosts) -> Vec<Traffic> {
         let of = |client: &crate::sim::clients::client::Client| match &client.kind {
-            Kind::Load(load) => Some(load.traffic(client.link.host, self.s.now_us)),
+            Kind::Load(load) => Some(load.traffic(client.link.host, hosts.s.now_us)),
             _ => None,
         };
-        self.clients.iter().filter_map(of).collect()
+        self.all.iter().filter_map(of).collect()
     }
 }

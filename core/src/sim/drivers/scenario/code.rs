@@ -3,8 +3,8 @@
 use super::Command;
 use super::args::Args;
 use super::grammar::{Group, Kind, Part, Verb, row, show_name};
-use super::lex::quote;
-use crate::sim::model::fault::Action;
+use crate::sim::model::op::Action;
+use crate::sim::support::text::quote;
 use Part::{Arg, Opt, Word};
 
 const NAME: Part = Arg("NAME", Kind::Text);

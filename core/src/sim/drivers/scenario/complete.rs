@@ -1,17 +1,15 @@
 //! Completion and help, from the same table that the parser reads.
 
 use super::args::Args;
-use super::error::nearest;
 use super::grammar::{Kind, Part, Verb, show_name, syntax_of};
 use super::matcher::Matcher;
 use super::{Command, PREFIX, command, lex, prefix_len, table};
+use crate::sim::support::text::{nearest, no_node};
 use crate::sim::world::World;
 use serde::Serialize;
 
 /// How many candidates are given.
 const CANDIDATES_MAX: usize = 200;
-/// How many nodes a message names.
-const NODES_SHOWN_MAX: usize = 12;
 
 /// The names that a world has.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -26,25 +24,17 @@ impl Names {
     /// The names of a world.
     pub fn of(world: &World) -> Names {
         let host = |c: &crate::sim::clients::client::Client| {
-            (c.link.client, world.net.hosts[c.link.host as usize].name.clone())
+            (c.link.client, world.hosts.net.hosts[c.link.host as usize].name.clone())
         };
         Names {
-            nodes: world.present().map(|(_, p)| p.name.clone()).collect(),
-            clients: world.clients.iter().map(host).collect(),
+            nodes: world.hosts.present().map(|(_, p)| p.name.clone()).collect(),
+            clients: world.clients.all.iter().map(host).collect(),
         }
     }
 
     /// Says that no node has this name, and which one may be meant or, if none is like it, which there are.
     pub fn no_node(&self, name: &str) -> String {
-        let names = || self.nodes.iter().map(String::as_str);
-        match nearest(name, names()) {
-            Some(near) => format!("there is no node `{name}`; did you mean `{near}`?"),
-            None => {
-                let known: Vec<&str> = names().take(NODES_SHOWN_MAX).collect();
-                let more = if self.nodes.len() > NODES_SHOWN_MAX { " …" } else { "" };
-                format!("there is no node `{name}`; the nodes are {}{more}", known.join(" "))
-            }
-        }
+        no_node(name, &self.nodes.iter().map(String::as_str).collect::<Vec<_>>())
     }
 }
 

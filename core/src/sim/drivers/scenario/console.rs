@@ -2,8 +2,8 @@
 
 use super::{Command, Whom};
 use crate::sim::drivers::timeline::Timeline;
-use crate::sim::machines::trace::Life;
-use crate::sim::model::fault::{Action, Target};
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::{Action, Target};
 use crate::sim::world::{Progress, World};
 use vitrine_collections::OrdMap;
 
@@ -83,7 +83,7 @@ impl Console {
     /// Goes on with the terminals that a world has at another instant, or in another run. They are as they were then: logged in, in a
     /// database, in a transaction. Of several terminals for one node, the one used so far is kept, or else the newest is taken.
     pub fn resume(&mut self, world: &World) {
-        let numbers = (0..).zip(&*world.clients).filter(|(_, client)| client.is_terminal());
+        let numbers = (0..).zip(&*world.clients.all).filter(|(_, client)| client.is_terminal());
         let owners = world.actions().iter().filter_map(|record| match &record.action {
             Action::OpenTerminal { target: Target::Node(name) } => Some(Whom::Node(name.clone())),
             Action::OpenTerminal { target: Target::Cluster } => Some(Whom::Cluster),
@@ -131,7 +131,7 @@ impl Console {
         let line = expand(host.world(), line)?;
         let whose = match whom {
             Whom::Each => {
-                let running = host.world().data_procs().filter(|p| p.life == Life::Running);
+                let running = host.world().hosts.data_procs().filter(|p| p.life == Life::Running);
                 running.map(|p| Whom::Node(p.name.clone())).collect()
             }
             one => vec![one.clone()],
@@ -193,7 +193,7 @@ impl Console {
     /// There is no such node. For [`Whom::Each`] the cluster's is given.
     pub fn terminal(&mut self, host: &mut impl Host, whom: Whom) -> Result<u32, String> {
         let known = self.terminals.get(&whom).copied();
-        let clients = &host.world().clients;
+        let clients = &host.world().clients.all;
         if let Some(terminal) = known.filter(|&t| clients.get(t as usize).is_some_and(|c| c.is_terminal())) {
             return Ok(terminal);
         }
@@ -261,7 +261,7 @@ pub fn expand(world: &World, line: &str) -> Result<String, String> {
             continue;
         };
         let index = world.node_index(name).ok_or_else(|| format!("there is no node `{name}`"))?;
-        let process = &world.procs[index as usize];
+        let process = &world.hosts.procs[index as usize];
         match what {
             "id" => out.push_str(&id_of(world, index)?),
             "ip" => out.push_str(&process.ip),
@@ -285,11 +285,11 @@ fn placeholder(from: &str) -> Option<(&str, &str, &str)> {
 
 /// The node id: by the node's own word or, if it does not run, by that of another.
 fn id_of(world: &World, index: u32) -> Result<String, String> {
-    let process = &world.procs[index as usize];
+    let process = &world.hosts.procs[index as usize];
     if let Some(cluster) = process.node().and_then(|n| n.cluster()) {
         return Ok(cluster.myself().name.to_string());
     }
-    let views = world.procs.iter().filter_map(|p| p.node()?.cluster_view());
+    let views = world.hosts.procs.iter().filter_map(|p| p.node()?.cluster_view());
     let mut nodes = views.flat_map(|view| view.nodes);
     let known = nodes.find(|n| n.ip == process.ip && n.port == process.port);
     known.map(|n| n.name).ok_or_else(|| format!("the ID of {} is unknown", process.name))

@@ -1,5 +1,6 @@
 //! What is wrong with a scenario, in a way that the one who wrote it can mend it: where, what, and what was expected there.
 
+use crate::sim::support::text::nearest;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -90,36 +91,6 @@ pub(crate) fn shown(text: &str) -> String {
         out.push('…');
     }
     out
-}
-
-/// The candidate that is most like `word`, if one is like it: at most a third of its letters differ.
-pub fn nearest<'a>(word: &str, candidates: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    let word = word.to_ascii_lowercase();
-    let allowed = (word.chars().count() / 3).clamp(1, 3);
-    let scored = candidates.map(|c| (distance(&word, &c.to_ascii_lowercase()), c));
-    let (least, candidate) = scored.min_by_key(|(d, _)| *d)?;
-    (least <= allowed && !word.is_empty() && word.len() <= 64).then_some(candidate)
-}
-
-/// How many letters have to be put in, taken out, changed or swapped with their neighbour to make one word of the other.
-fn distance(a: &str, b: &str) -> usize {
-    let (a, b): (Vec<char>, Vec<char>) = (a.chars().take(64).collect(), b.chars().take(64).collect());
-    let mut rows = vec![vec![0; b.len() + 1]; a.len() + 1];
-    for (i, row) in rows.iter_mut().enumerate() {
-        row[0] = i;
-    }
-    rows[0] = (0..=b.len()).collect();
-    for i in 1..=a.len() {
-        for j in 1..=b.len() {
-            let change = rows[i - 1][j - 1] + usize::from(a[i - 1] != b[j - 1]);
-            let mut least = change.min(rows[i - 1][j] + 1).min(rows[i][j - 1] + 1);
-            if i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] {
-                least = least.min(rows[i - 2][j - 2] + 1);
-            }
-            rows[i][j] = least;
-        }
-    }
-    rows[a.len()][b.len()]
 }
 
 #[cfg(test)]

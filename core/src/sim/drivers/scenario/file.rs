@@ -1,7 +1,7 @@
 //! The text of a scenario: a head, then timed lines.
 
 use super::carried::Carried;
-use super::error::{ScenarioError, nearest, shown};
+use super::error::{ScenarioError, shown};
 use super::head::{self, Building, Head};
 use super::machine::change_in;
 use super::versions::chosen_by;
@@ -9,10 +9,10 @@ use super::{
     Command, EVERY_US_MIN, STEPS_MAX, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, VERSION, When,
     YEAR_US, parse,
 };
-use crate::sim::compat::setup::NODES_MAX;
-use crate::sim::model::fault::Action;
-use crate::sim::processes::nodes::NewNode;
+use crate::sim::model::deployment::NODES_MAX;
+use crate::sim::model::op::{Action, NewNode};
 use crate::sim::processes::zones::ZONE;
+use crate::sim::support::text::nearest;
 
 /// The longest text of a scenario, in bytes.
 pub const TEXT_LEN_MAX: usize = 32 << 20;
@@ -289,11 +289,11 @@ impl Reader<'_> {
                     )));
                 }
                 if let Command::Act(Action::TypeLine { line, .. }) | Command::Say { line, .. } = &what
-                    && line.len() > crate::sim::world::act::LINE_LEN_MAX
+                    && line.len() > crate::sim::model::op::LINE_LEN_MAX
                 {
                     return Err(refuse(format!(
                         "a terminal accepts lines of up to {} bytes, and this one has {}: use a workload for large values",
-                        crate::sim::world::act::LINE_LEN_MAX,
+                        crate::sim::model::op::LINE_LEN_MAX,
                         line.len()
                     )));
                 }

@@ -6,9 +6,11 @@
 
 use super::args::{Args, Value};
 use super::tool::Tool;
-use super::{Command, carried, lex, units};
+use super::{Command, carried, lex};
 use crate::sim::model::machine::KEYS_MAX;
 use crate::sim::processes::zones::{ZONE, zone_in};
+use crate::sim::support::text::quote;
+use crate::sim::support::units;
 
 /// What an argument is.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -247,7 +249,7 @@ pub fn show_name(name: &str) -> String {
     if lex::is_plain(name) && !super::table::is_reserved(name) {
         name.to_string()
     } else {
-        lex::quote(name.as_bytes())
+        quote(name.as_bytes())
     }
 }
 
@@ -261,7 +263,7 @@ fn is_rest(line: &str) -> bool {
 
 /// Writes a line so that it is read back as the rest of a line.
 pub(crate) fn show_rest(line: &str) -> String {
-    if is_rest(line) { line.to_string() } else { format!("<<{}", lex::quote(line.as_bytes())) }
+    if is_rest(line) { line.to_string() } else { format!("<<{}", quote(line.as_bytes())) }
 }
 
 fn show(kind: Kind, value: &Value) -> String {
@@ -269,14 +271,14 @@ fn show(kind: Kind, value: &Value) -> String {
     match (kind, value) {
         (Kind::Rest, Value::Text(line)) => show_rest(line),
         (Kind::Choice(_), Value::Text(word)) => word.clone(),
-        (Kind::Block, Value::Text(text)) => lex::quote(text.as_bytes()),
+        (Kind::Block, Value::Text(text)) => quote(text.as_bytes()),
         (Kind::Node | Kind::Host, Value::Text(name)) => {
             zone_in(name).map_or_else(|| show_name(name), |zone| format!("{ZONE} {}", show_name(zone)))
         }
         (_, Value::Text(text)) => show_name(text),
         (Kind::Packed, Value::Bytes(bytes)) => carried::pack(bytes),
-        (_, Value::Keys(keys)) => lex::quote(carried::show_keys(keys).as_bytes()),
-        (_, Value::Bytes(bytes)) => lex::quote(bytes),
+        (_, Value::Keys(keys)) => quote(carried::show_keys(keys).as_bytes()),
+        (_, Value::Bytes(bytes)) => quote(bytes),
         (Kind::Time | Kind::Micros, Value::Number(n)) => units::show_time(unsigned(n)),
         (Kind::Nanos, Value::Number(n)) => units::show_nanos(unsigned(n)),
         (Kind::Millis, Value::Number(n)) => units::show_time(unsigned(n).saturating_mul(1000)),

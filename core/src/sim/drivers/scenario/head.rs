@@ -10,21 +10,17 @@ use super::versions::{self, Choices};
 use super::{Command, Scenario, TIME_US_MAX, TimedCommand, WALL_US_MAX, When, cost_model, kubernetes};
 use crate::config::SENTINEL_PORT;
 use crate::cost::{CostModel, CpuCosts};
-use crate::sim::clients::form::{Formation, Shard};
 use crate::sim::compat::marks::Mark;
 use crate::sim::compat::sentinels::{CONF_MARK, Monitor, SENTINELS_MAX, default_ip};
-use crate::sim::compat::setup::{NAME_LEN_MAX, NODES_MAX, NodeSetup, Setup, is_shared};
-use crate::sim::machines::disk::DiskSetup;
-use crate::sim::machines::net::NetSetup;
+use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::model::deployment::{CONF_LEN_MAX, Formation, NAME_LEN_MAX, NODES_MAX, Shard, is_shared};
 use crate::sim::model::files::FileBody;
+use crate::sim::model::hardware::{DiskSetup, NetSetup};
 use crate::sim::model::machine::{Machine, MachineChange};
+use Group as G;
+use Part::{Arg, Opt, Word};
 use serde::{Deserialize, Serialize};
 use vitrine_collections::OrdSet;
-
-use Part::{Arg, Opt, Word};
-
-/// How many bytes the redis.conf files of a world have together, at the most.
-pub const CONF_LEN_MAX: usize = 16 << 20;
 /// The node timeout of a cluster where none is given, in milliseconds.
 const NODE_TIMEOUT_MS: u32 = 5000;
 /// The wall clock at the beginning where nothing is said, in microseconds since the Unix epoch.
@@ -184,8 +180,6 @@ const fn row(
 ) -> Verb {
     grammar::row(group, name, parts, help, example, make).keyed(key)
 }
-
-use Group as G;
 
 /// The rows.
 #[rustfmt::skip] // one row a block reads as the table that it is

@@ -3,7 +3,7 @@
 
 use super::*;
 use crate::rng::Rng;
-use crate::sim::clients::workload::{
+use crate::sim::model::workload::{
     CLIENTS_MAX, PASSWORD_LEN_MAX, PIPELINE_MAX, UNDER_WAY_LEN_MAX, VALUE_LEN_MAX,
 };
 

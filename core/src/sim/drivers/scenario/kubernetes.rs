@@ -3,8 +3,9 @@
 use super::args::Args;
 use super::grammar::{Group, Kind, Part, Verb, render, row};
 use super::{Command, Head, Whom};
-use crate::sim::compat::manifest::{Addresses, Options, carried_by, carry};
+use crate::sim::compat::manifest::{carried_by, carry};
 use crate::sim::compat::setup::Setup;
+use crate::sim::model::deployment::{Addresses, Options};
 use Part::{Arg, Opt, Word};
 
 const ADDRESSES: &[(&str, &str)] = &[

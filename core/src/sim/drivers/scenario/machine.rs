@@ -6,10 +6,10 @@ use super::grammar::{Group, Part, Verb, render_parts, row};
 use super::matcher::Matcher;
 use crate::sim::compat::marks::Mark;
 use crate::sim::compat::setup::{NodeSetup, Setup};
-use crate::sim::model::fault::Action;
 use crate::sim::model::machine::MachinePart::{self, Host, Size, Supervisor};
 use crate::sim::model::machine::words::{FOR_ALL, FOR_NODE};
 use crate::sim::model::machine::{ALL_NODES, Machine, MachineChange};
+use crate::sim::model::op::Action;
 
 /// The rows: for each part, that for a node and then that for all.
 #[rustfmt::skip] // as the table in verbs.rs

@@ -7,9 +7,10 @@ use super::args::{Args, Value};
 use super::error::ScenarioError;
 use super::grammar::{Kind, Part};
 use super::lex::{self, Token, next_start, next_token};
-use super::{carried, table, units};
+use super::{carried, table};
 use crate::sim::model::machine::KEYS_MAX;
 use crate::sim::processes::zones::{ZONE, in_zone};
+use crate::sim::support::units;
 use crate::store::slot::SLOTS;
 
 /// Words that end a list of names.

@@ -34,7 +34,6 @@ pub(crate) mod parts;
 mod play;
 pub mod table;
 pub mod tool;
-pub(crate) mod units;
 mod verbs;
 mod versions;
 mod workload;
@@ -44,11 +43,13 @@ mod hostile;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use crate::sim::support::units::split_unit;
 pub use carried::FILES_LEN_MAX;
 pub use complete::{Candidate, Completion, Names, complete, help};
 pub use console::{Answer, Console, Done, Host, expand};
 pub use engine::{OtherEngine, engine_hash};
-pub use error::{ScenarioError, nearest};
+pub use error::ScenarioError;
 pub(crate) use expect::owner_of;
 pub use expect::{
     ANSWER_WITHIN_US, CallFigure, CodeState, Compare, Condition, Expect, KeyState, ProcessState,
@@ -56,17 +57,17 @@ pub use expect::{
 };
 pub use file::{HEAD_LINES_MAX, LINES_MAX, REPEATS_MAX, TEXT_LEN_MAX, TITLE_LEN_MAX};
 pub use grammar::{Group, Kind, Part, Verb, show_name};
-pub use head::{CONF_LEN_MAX, Head};
-pub use lex::{comment, quote};
+pub use head::Head;
+pub use lex::comment;
 pub use link::{LINK_LEN_MAX, LinkError, Opened, text_from_link, text_to_link};
 pub(crate) use machine::{read_words, show_words};
 pub use play::{Outcome, Player, Remark, Script};
-#[doc(hidden)]
-pub use units::split_unit;
 
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::trace::TraceClass;
-use crate::sim::model::fault::Action;
+use crate::sim::model::deployment::CONF_LEN_MAX;
+use crate::sim::model::op::Action;
+use crate::sim::support::text::nearest;
 use crate::sim::world::World;
 use crate::store::slot::SLOTS;
 use args::Args;
@@ -156,7 +157,7 @@ pub enum When {
     Next,
     /// At an instant of the run.
     At { us: u64 },
-    /// At an instant and after so many events: the place that [`ActionRecord`](crate::sim::ActionRecord) keeps.
+    /// At an instant and after so many events: the place that [`ActionRecord`](crate::sim::model::op::ActionRecord) keeps.
     Exact { us: u64, after_events: u64 },
     /// So long after the line before it is done.
     After { us: u64 },
@@ -254,12 +255,12 @@ impl Scenario {
     /// For a world with more than [`FILES_LEN_MAX`] bytes of files from outside, or with more actions than a scenario has lines.
     pub fn of(world: &World) -> Result<Scenario, String> {
         let mut scenario = Scenario::beginning_of(world)?;
-        let record = |record: &crate::sim::model::fault::ActionRecord| TimedCommand {
+        let record = |record: &crate::sim::model::op::ActionRecord| TimedCommand {
             when: When::Exact { us: record.at_us, after_events: record.after_events },
             what: Command::Act(record.action.clone()),
         };
         let mut steps: Vec<TimedCommand> = world.actions().iter().map(record).collect();
-        for (action, recording) in world.recordings() {
+        for (action, recording) in world.clients.recordings() {
             if let Some(Command::Act(Action::StartApp { sent, .. })) =
                 steps.get_mut(action).map(|step| &mut step.what)
             {
@@ -346,7 +347,7 @@ pub fn with_exact_names(world: &World, line: &str) -> String {
     let mut exact = line.to_owned();
     let nodes = parse(line, prefix_len(line), None, true).map(|(_, args)| args.nodes).unwrap_or_default();
     for (at, typed) in nodes.into_iter().filter(|(_, typed)| world.node_index(typed).is_none()) {
-        let meant = world.procs.iter().find(|process| process.name.eq_ignore_ascii_case(&typed));
+        let meant = world.hosts.procs.iter().find(|process| process.name.eq_ignore_ascii_case(&typed));
         if let Some(process) = meant.filter(|_| line[at..].starts_with(&typed)) {
             exact.replace_range(at..at + typed.len(), &process.name);
         }
@@ -459,7 +460,7 @@ fn command(matcher: &mut Matcher<'_>, at: usize, live: bool) -> Option<(Option<&
         }
     }
     if !known {
-        let near = error::nearest(text, table::rows().filter(|r| fits(r, live)).map(|r| r.name));
+        let near = nearest(text, table::rows().filter(|r| fits(r, live)).map(|r| r.name));
         matcher.refuse(token.start, format!("there is no command `{}`", token.shown()), near);
     }
     None

@@ -4,8 +4,7 @@ use super::args::Args;
 use super::grammar::{Group, Kind, Part, Verb, row};
 use super::parts::{NODE, node};
 use super::{Command, versions};
-use crate::sim::model::fault::Action;
-use crate::sim::processes::nodes::NewNode;
+use crate::sim::model::op::{Action, NewNode};
 use Part::{Arg, Opt, Word};
 
 /// The row that adds a node. Outside of a head, the head's word `node` means it too.

@@ -3,8 +3,8 @@
 use super::Command;
 use super::args::Args;
 use super::grammar::{Kind, Part};
-use crate::sim::model::fault::{Action, Delay, Direction, Fault, Link};
-
+use crate::sim::model::fault::{Delay, Direction, Fault, Link};
+use crate::sim::model::op::Action;
 use Part::{Arg, Opt, Word};
 
 pub(crate) const NODE: Part = Arg("NODE", Kind::Node);

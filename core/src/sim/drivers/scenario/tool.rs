@@ -4,7 +4,8 @@
 
 use super::grammar::{Group, Kind, Part, Verb, render_args};
 use super::{table, verbs};
-use crate::sim::model::fault::{Action, Fault};
+use crate::sim::model::fault::Fault;
+use crate::sim::model::op::Action;
 
 /// The symbol of what has no tool.
 pub const NO_ICON: &str = "i-dot";

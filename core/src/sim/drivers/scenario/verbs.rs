@@ -7,11 +7,11 @@ use super::grammar::{self, Group, Kind, Part, Verb};
 use super::parts::*;
 use super::tool::{Ask, Fit, IN_FILE, WAY, WORDS, ask, choose, tool};
 use super::{Command, TimeCommand, Whom, versions};
-use crate::sim::clients::slot_move::Login;
-use crate::sim::machines::trace::{Channel, TraceClass};
-use crate::sim::model::fault::{Action, Scope, Target};
+use crate::sim::machines::trace::TraceClass;
+use crate::sim::model::fault::Scope;
+use crate::sim::model::op::{Action, Channel, Login, Target};
 use crate::sim::processes::zones::{in_zone, zone_in};
-
+use Group as G;
 use Part::{Arg, Opt, Word};
 
 const CONF: Ask = ask("CONF", "redis.conf", &[]);
@@ -80,8 +80,6 @@ fn act(action: Action) -> Command {
 fn heal(scope: Scope) -> Command {
     act(Action::Heal { scope })
 }
-
-use Group as G;
 
 /// The rows.
 #[rustfmt::skip] // one row a block of three lines reads as the table that it is

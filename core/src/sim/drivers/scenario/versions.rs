@@ -8,6 +8,7 @@ use super::parts::{FOR, NODE, node};
 use super::{Command, Condition, Expect, Head, lex};
 use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::compat::versions::{join, marked, split, without_marks};
+use crate::sim::support::text::quote;
 use crate::version::Version;
 use Part::{Arg, Opt, Word};
 use vitrine_collections::OrdMap;
@@ -64,7 +65,7 @@ pub(super) fn expected(condition: &Condition) -> Option<(&str, Version)> {
 /// The header line `version`. It adds the mark, with the quoted names of the nodes after it.
 fn head(version: Version, nodes: &[String]) -> Head {
     let mut text = version.mark();
-    nodes.iter().for_each(|node| text.extend([" ", &lex::quote(node.as_bytes())]));
+    nodes.iter().for_each(|node| text.extend([" ", &quote(node.as_bytes())]));
     Head::Conf { node: None, add: true, text }
 }
 

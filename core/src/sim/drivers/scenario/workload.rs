@@ -6,9 +6,8 @@
 use super::Command;
 use super::args::Args;
 use super::grammar::{Group, Kind, Part, Verb};
-use crate::sim::clients::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
-use crate::sim::model::fault::Action;
-
+use crate::sim::model::op::Action;
+use crate::sim::model::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
 use Part::{Arg, Either, Opt, Word};
 
 const U32_MAX: u64 = u32::MAX as u64;

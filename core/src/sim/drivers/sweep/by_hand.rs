@@ -2,10 +2,11 @@
 //!
 //! Like [`later`](super::later), it comes only to seeds whose results are not written down, and from a generator of its own.
 
+use super::dice::{Dice, SECOND_US};
+use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::drivers::sweep::dice::{Dice, SECOND_US};
-use crate::sim::drivers::sweep::{Case, Deed};
-use crate::sim::model::fault::{Action, Fault};
+use crate::sim::model::fault::Fault;
+use crate::sim::model::op::Action;
 use crate::store::slot::{SLOTS, key_slot};
 
 /// What the seed of this generator differs by.

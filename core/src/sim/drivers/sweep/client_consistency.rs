@@ -7,11 +7,11 @@
 //! visible all the same. So a run with WAIT under failovers is not linearizable on redis-server either, and is not asked to be. What such
 //! writes lose is the ledger's to name; how far behind reads are is counted here, of clients that read from replicas.
 
-use crate::sim::clients::workload::Workload;
+use super::{Complaint, Deed, Finding};
 use crate::sim::clients::workload::draw::Op;
 use crate::sim::clients::workload::history::{Outcome, Seen, WriteId};
-use crate::sim::drivers::sweep::{Complaint, Deed, Finding};
-use crate::sim::model::fault::Action;
+use crate::sim::model::op::Action;
+use crate::sim::model::workload::Workload;
 use crate::sim::observers::check::linear::{self, Did, Staleness, Verdict as Order};
 use crate::sim::world::World;
 use std::rc::Rc;

@@ -3,12 +3,13 @@
 //! Everything is drawn from one generator in a fixed order, so a seed means the same case on every platform for as long as
 //! this file stays as it is. What was thought of later is drawn from others (`operator_actions.rs`, `later.rs`).
 
+use super::dice::{Dice, Die, SECOND_US};
+use super::{Case, Deed, FIRST_SENTINEL_SEED, membership, upgrades, with_sentinels};
 use crate::rng::Rng;
-use crate::sim::clients::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
 use crate::sim::compat::setup::Setup;
-use crate::sim::drivers::sweep::dice::{Dice, Die, SECOND_US};
-use crate::sim::drivers::sweep::{Case, Deed, FIRST_SENTINEL_SEED, membership, upgrades, with_sentinels};
-use crate::sim::model::fault::{Action, Scope};
+use crate::sim::model::fault::Scope;
+use crate::sim::model::op::Action;
+use crate::sim::model::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
 use crate::sim::observers::check::Checks;
 use crate::store::slot::SLOTS;
 use std::ops::Range;

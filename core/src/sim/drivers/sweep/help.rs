@@ -4,8 +4,8 @@ use crate::cluster::Cluster;
 use crate::node::Node;
 use crate::sentinel::view::{MasterView, Place};
 use crate::sim::drivers::scenario::expand;
-use crate::sim::machines::trace::Channel;
-use crate::sim::model::fault::{Action, Link, Target};
+use crate::sim::model::fault::Link;
+use crate::sim::model::op::{Action, Channel, Target};
 use crate::sim::processes::named_masters::{self, Belief};
 use crate::sim::world::World;
 use crate::store::slot::SLOTS;
@@ -75,7 +75,7 @@ pub enum Help {
 
 /// What to type where Sentinels stand still.
 fn for_sentinels(world: &World) -> Vec<(Help, String, String)> {
-    let beliefs = named_masters::beliefs(&world.procs);
+    let beliefs = named_masters::beliefs(&world.hosts.procs);
     let name = |index: u32| world.name_of_host(index).to_owned();
     let can_promote = |peer: &&Belief| {
         let view = world.sentinel_belief(peer.sentinel, Some(&peer.view.name));
@@ -124,7 +124,7 @@ fn monitor_again(view: &MasterView, (ip, port): &Place) -> String {
 
 /// Does what an operator has to do where a cluster that has had its time stands still; see [`Help`].
 pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
-    for (help, node, lines) in (0..world.procs.len())
+    for (help, node, lines) in (0..world.hosts.procs.len())
         .flat_map(|index| directions(world, index))
         .chain(for_sentinels(world))
         .collect::<Vec<_>>()
@@ -135,8 +135,9 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
             *helped.entry(help).or_default() += 1;
         }
     }
-    let name = |world: &World, host: u32| world.net.hosts.get(host as usize).map(|host| host.name.clone());
-    for (a, b) in world.net.half_open(Channel::Bus) {
+    let name =
+        |world: &World, host: u32| world.hosts.net.hosts.get(host as usize).map(|host| host.name.clone());
+    for (a, b) in world.hosts.net.half_open(Channel::Bus) {
         if let (Some(a), Some(b)) = (name(world, a), name(world, b)) {
             let link = Link::both(&a, &b);
             if world.act(Action::ResetConnections { link, channel: Some(Channel::Bus) }).is_ok() {
@@ -144,7 +145,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
             }
         }
     }
-    let stuck = world.procs.iter().filter(|process| {
+    let stuck = world.hosts.procs.iter().filter(|process| {
         let node = process.node().filter(|node| !node.is_replica());
         node.is_some_and(|node| node.is_aof_settled() && node.aof_write_error().is_some())
     });
@@ -153,7 +154,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
             *helped.entry(Help::WriteErrorStays).or_default() += 1;
         }
     }
-    let unsaved = world.procs.iter().filter(|process| {
+    let unsaved = world.hosts.procs.iter().filter(|process| {
         // In a cluster no replica has replicas of its own.
         let node = process.node().filter(|node| !node.is_replica() || node.cluster().is_none());
         node.is_some_and(Node::failed_save_stops_writes)
@@ -164,7 +165,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
             *helped.entry(Help::SaveErrorStays).or_default() += 1;
         }
     }
-    let importing = world.procs.iter().filter_map(|process| {
+    let importing = world.hosts.procs.iter().filter_map(|process| {
         let slots: Vec<u16> = process.node()?.cluster()?.importing().collect();
         (!slots.is_empty()).then(|| (process.name.clone(), slots))
     });
@@ -193,14 +194,19 @@ fn forgotten_slots(world: &World, own: &Cluster) -> Vec<u16> {
 
 /// What to type at a node that is wrong about where others are, or about its own slots.
 fn directions(world: &World, index: usize) -> Vec<(Help, String, String)> {
-    let process = &world.procs[index];
+    let process = &world.hosts.procs[index];
     let Some(node) = process.node() else { return Vec::new() };
     let at = |host: &str, port: u16| {
         let at = world.node_of_address(host, port).filter(|&at| !world.is_removed(at));
-        at.map(|at| at as usize).filter(|&at| world.procs[at].port == port)
+        at.map(|at| at as usize).filter(|&at| world.hosts.procs[at].port == port)
     };
     let master_of = |&index: &usize| {
-        world.procs[index].node()?.replication().master.as_ref().and_then(|link| at(&link.host, link.port))
+        world.hosts.procs[index]
+            .node()?
+            .replication()
+            .master
+            .as_ref()
+            .and_then(|link| at(&link.host, link.port))
     };
     let calls_nobody = node.is_replica() && master_of(&index).is_none();
     let mut lines = Vec::new();
@@ -210,7 +216,7 @@ fn directions(world: &World, index: usize) -> Vec<(Help, String, String)> {
         {
             let moved = world
                 .node_of_id(&peer.name)
-                .map(|moved| &world.procs[moved as usize])
+                .map(|moved| &world.hosts.procs[moved as usize])
                 .filter(|moved| !moved.removed);
             lines.extend(
                 moved.map(|moved| (Help::OldAddress, format!("CLUSTER MEET {} {}", moved.ip, moved.port))),
@@ -225,14 +231,14 @@ fn directions(world: &World, index: usize) -> Vec<(Help, String, String)> {
             master.filter(|_| calls_nobody).map(|id| (Help::MasterMoved, format!("CLUSTER REPLICATE {id}"))),
         );
     } else if calls_nobody {
-        let named =
-            named_masters::latest(&named_masters::beliefs(&world.procs)).find_map(|belief| belief.master);
+        let named = named_masters::latest(&named_masters::beliefs(&world.hosts.procs))
+            .find_map(|belief| belief.master);
         let master = named
             .filter(|&master| master as usize != index)
             .map_or("A1", |master| world.name_of_host(master));
         lines.push((Help::MasterMoved, format!("REPLICAOF $ip({master}) $port({master})")));
     } else if std::iter::successors(master_of(&index), master_of)
-        .take(world.procs.len())
+        .take(world.hosts.procs.len())
         .any(|master| master == index)
     {
         lines.push((Help::NoMaster, "REPLICAOF NO ONE".into()));

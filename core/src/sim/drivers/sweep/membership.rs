@@ -3,17 +3,16 @@
 //! The operator is careful, so that every rule still holds: a node is removed only if the others can do without it, and a new node is
 //! invited until it has joined.
 
+use super::dice::{Dice, Die, SECOND_US};
+use super::{Case, Deed};
 use crate::node::Node;
 use crate::rng::Rng;
 use crate::sim::compat::sentinels::MASTER_NAME;
-use crate::sim::drivers::sweep::dice::{Dice, Die, SECOND_US};
-use crate::sim::drivers::sweep::{Case, Deed};
-use crate::sim::model::fault::{Action, Target};
-use crate::sim::observers::check;
+use crate::sim::model::op::{Action, NewNode, Target};
+use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::named_masters;
-use crate::sim::processes::nodes::NewNode;
-use crate::sim::processes::program::ProgramKind;
 use crate::sim::world::World;
+use crate::sim::world::api::liveness::trouble;
 use crate::store::slot::SLOTS;
 use std::ops::Range;
 
@@ -134,7 +133,7 @@ pub(super) fn is_careful(world: &World, action: &Action) -> bool {
         Action::TypeLine { line, .. } => {
             let is_gone = |id| world.node_of_id(id).is_none_or(|node| world.is_removed(node));
             // A reset during a failover can leave Sentinels with no server in common, so that they never hear of each other again.
-            let is_calm = || world.active_faults().is_empty() && check::trouble(world).is_none();
+            let is_calm = || world.active_faults().is_empty() && trouble(world).is_none();
             line.strip_prefix(FORGET).is_none_or(is_gone)
                 && !line.strip_prefix("CLUSTER REPLICATE ").is_some_and(is_gone)
                 && (!line.starts_with("SENTINEL RESET ") || is_calm())
@@ -146,8 +145,9 @@ pub(super) fn is_careful(world: &World, action: &Action) -> bool {
 /// Returns true if all other nodes run, and none of them needs this one.
 fn is_spare(world: &World, node: u32) -> bool {
     let is_forming = world.formation().is_some_and(|formation| formation.done_at_us.is_none());
-    let others_run = world.present().all(|(other, process)| other == node || process.life.has_process());
-    let id = world.procs[node as usize].cluster_id();
+    let others_run =
+        world.hosts.present().all(|(other, process)| other == node || process.life.has_process());
+    let id = world.hosts.procs[node as usize].cluster_id();
     let needs_it = |(other, server): (u32, Option<&Node>)| {
         let Some(server) = server else { return false };
         let has_slots = |cluster: &crate::cluster::Cluster| {
@@ -166,14 +166,14 @@ fn is_spare(world: &World, node: u32) -> bool {
         && others_run
         && !is_last
         && !(0..).zip(world.nodes()).any(needs_it)
-        && !named_masters::beliefs(&world.procs).iter().any(is_named)
+        && !named_masters::beliefs(&world.hosts.procs).iter().any(is_named)
 }
 
 /// Sends CLUSTER MEET to the added nodes that have not joined: a fault may have swallowed the first one.
 pub(super) fn invite_new_nodes(world: &mut World) {
     let knows_slots =
         |node: u32| Some(world.node_at(node)?.cluster()?.slots().assigned() == u32::from(SLOTS));
-    let Some((_, member)) = world.present().find(|(node, _)| knows_slots(*node) == Some(true)) else {
+    let Some((_, member)) = world.hosts.present().find(|(node, _)| knows_slots(*node) == Some(true)) else {
         return;
     };
     let line = format!("CLUSTER MEET {} {}", member.ip, member.port);
@@ -184,6 +184,7 @@ pub(super) fn invite_new_nodes(world: &mut World) {
             .any(|record| matches!(&record.action, Action::AddNode { node } if node.name == name))
     };
     let outside = world
+        .hosts
         .present()
         .filter(|(node, process)| knows_slots(*node) == Some(false) && is_added(&process.name));
     for name in outside.map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {

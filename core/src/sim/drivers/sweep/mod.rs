@@ -27,13 +27,15 @@ pub use with_sentinels::FIRST_SEED as FIRST_SENTINEL_SEED;
 use crate::rng::Rng;
 use crate::sim::compat::setup::Setup;
 use crate::sim::drivers::scenario::{Scenario, expand};
-use crate::sim::machines::trace::Life;
-use crate::sim::model::fault::{Action, Scope, Target};
+use crate::sim::model::fault::Scope;
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::{Action, Target};
 use crate::sim::observers::check::linear::Staleness;
 use crate::sim::observers::check::{self, Checks, Rule, Violation};
 use crate::sim::observers::ledger::CauseKind;
 use crate::sim::processes::process::Process;
 use crate::sim::world::World;
+use crate::sim::world::api::liveness::{held_up_until_us, trouble};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -262,7 +264,7 @@ impl Case {
                 *line = expand(world, line).ok()?;
                 let node = world.setup().nodes.get(*terminal as usize)?.name.clone();
                 // A terminal keeps its port, so a node with another one needs another terminal.
-                let place = (*terminal, world.procs[*terminal as usize].port);
+                let place = (*terminal, world.hosts.procs[*terminal as usize].port);
                 if let Entry::Vacant(entry) = terminals.entry(place) {
                     entry.insert(world.terminal(Target::Node(node)).ok()?);
                 }
@@ -324,7 +326,7 @@ impl Case {
     }
 
     fn start_all(&self, world: &mut World) {
-        for node in world.present().map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {
+        for node in world.hosts.present().map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {
             let _ = world.act(Action::Start { node });
         }
     }
@@ -335,7 +337,7 @@ impl Case {
         let mut limit_us = world.now_us() + within_us;
         let (mut whole_since, mut rounds) = (None, 0);
         loop {
-            match check::trouble(world) {
+            match trouble(world) {
                 None => {
                     let since = *whole_since.get_or_insert(world.now_us());
                     if world.now_us() >= since + SETTLE_US {
@@ -344,7 +346,7 @@ impl Case {
                 }
                 Some(text) => {
                     whole_since = None;
-                    if let Some(until_us) = check::held_up_until_us(world) {
+                    if let Some(until_us) = held_up_until_us(world) {
                         limit_us = limit_us.max(until_us + within_us);
                     }
                     if world.now_us() >= limit_us {
@@ -431,14 +433,14 @@ impl Case {
 fn has_forgotten_pages(world: &World) -> bool {
     let Some(ledger) = world.ledger() else { return false };
     let is_unreadable = |process| refuses_to_start(process, "Bad file format reading the append only file");
-    let mut nodes = world.procs.iter().enumerate();
+    let mut nodes = world.hosts.procs.iter().enumerate();
     nodes.any(|(index, process)| is_unreadable(process) && ledger.saw_fsync_fail(index))
 }
 
 /// Whether a node refuses a nodes.conf that a loss of power has torn. Redis 7.0.15 overwrites that file in place, often without an fsync
 /// (`clusterSaveConfig`, cluster.c), so even an honest disk can keep a new first page before an old second one.
 fn has_torn_nodes_conf(world: &World) -> bool {
-    world.procs.iter().any(|process| {
+    world.hosts.procs.iter().any(|process| {
         refuses_to_start(process, "Unrecoverable error: corrupted cluster config file")
             && process.disk.torn_files().any(|path| path.ends_with(".conf"))
     })

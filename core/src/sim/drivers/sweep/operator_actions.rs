@@ -4,10 +4,11 @@
 //! It comes from a generator of its own and to some of the seeds only, so that the others, and what [`draw`](super::draw) gives to these,
 //! stay what they were.
 
+use super::dice::{Dice, Die, SECOND_US};
+use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::drivers::sweep::dice::{Dice, Die, SECOND_US};
-use crate::sim::drivers::sweep::{Case, Deed};
-use crate::sim::model::fault::{Action, Fault};
+use crate::sim::model::fault::Fault;
+use crate::sim::model::op::Action;
 use vitrine_collections::OrderBy;
 
 /// What the seed of the second generator differs by.

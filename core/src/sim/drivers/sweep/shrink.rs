@@ -1,8 +1,8 @@
 //! Making a case that fails small: what is left is what it needs to fail.
 
-use crate::sim::clients::workload::Pace;
-use crate::sim::drivers::sweep::{Case, Complaint, Deed, Verdict};
-use crate::sim::model::fault::Action;
+use super::{Case, Complaint, Deed, Verdict};
+use crate::sim::model::op::Action;
+use crate::sim::model::workload::Pace;
 
 /// What shrinking came to.
 #[derive(Clone, Debug)]

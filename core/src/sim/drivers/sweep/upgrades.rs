@@ -3,10 +3,10 @@
 //! All nodes have one version, or each shard has its own, or an operator upgrades them one by one. Faults can promote an upgraded node early,
 //! and its old replicas may then be unable to sync, as on real servers. So the operator completes the upgrade when the faults end.
 
+use super::dice::{Dice, SECOND_US};
+use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::drivers::sweep::dice::{Dice, SECOND_US};
-use crate::sim::drivers::sweep::{Case, Deed};
-use crate::sim::model::fault::Action;
+use crate::sim::model::op::Action;
 use crate::sim::world::World;
 use crate::version::Version::{self, Redis8, Redis70, Redis72, Valkey9};
 use std::ops::Range;
@@ -91,7 +91,7 @@ fn handover(case: &Case, name: &str) -> Option<Action> {
 /// Upgrades the nodes that a rolling upgrade has not reached, as in a case that was shrunk.
 pub(super) fn complete(case: &Case, world: &mut World) {
     let Some(new) = case.deeds.iter().find_map(|deed| deed.action.version()) else { return };
-    let old = world.present().filter(|(_, process)| process.installed != Some(new));
+    let old = world.hosts.present().filter(|(_, process)| process.installed != Some(new));
     for name in old.map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {
         let _ = world.act(Action::restart_as(&name, new));
     }

@@ -1,12 +1,13 @@
 //! Cases with a master, its replicas and Sentinels. They have the faults and the clients of all cases, and some of their own.
 
+use super::dice::{Dice, SECOND_US};
+use super::{Case, Deed, draw};
 use crate::config::SENTINEL_PORT;
 use crate::rng::Rng;
 use crate::sim::compat::sentinels::{MASTER_NAME, Monitor, default_ip};
 use crate::sim::compat::setup::Setup;
-use crate::sim::drivers::sweep::dice::{Dice, SECOND_US};
-use crate::sim::drivers::sweep::{Case, Deed, draw};
-use crate::sim::model::fault::{Action, Fault, Link};
+use crate::sim::model::fault::{Fault, Link};
+use crate::sim::model::op::Action;
 
 /// The seeds from this one on draw such cases. From 30,000,000 to 50,000,000 only the odd ones do.
 pub const FIRST_SEED: u64 = 20_000_000;

@@ -3,7 +3,7 @@
 use super::{Socket, Testbed};
 use crate::sim::clients::app::external::DECLARATION;
 use crate::sim::drivers::scenario::Command;
-use crate::sim::model::fault::Action;
+use crate::sim::model::op::Action;
 use crate::sim::observers::calls::{Call, Ending};
 
 /// The name of the application's host.

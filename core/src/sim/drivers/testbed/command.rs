@@ -3,8 +3,8 @@
 use super::{Owner, REPLY_WITHIN_US, Socket, Testbed};
 use crate::host::NetError;
 use crate::resp::{Decoder, Value, encode_command, split_requests};
-use crate::sim::drivers::scenario::units::show_time;
-use crate::sim::machines::trace::Life;
+use crate::sim::model::observation::Life;
+use crate::sim::support::units::show_time;
 use std::collections::VecDeque;
 
 /// How many redirections [`Testbed::command`] follows.
@@ -104,7 +104,7 @@ impl Testbed {
 
     /// The server that a command without one is sent to first.
     fn first_server(&self) -> Result<String, String> {
-        let running = self.world.data_procs().find(|process| process.life == Life::Running);
+        let running = self.world.hosts.data_procs().find(|process| process.life == Life::Running);
         let running = running.ok_or("no server is running")?;
         // Nobody redirects where there are Sentinels.
         if self.world.sentinels().next().is_some() { self.owner("") } else { Ok(running.name.clone()) }

@@ -48,7 +48,7 @@ impl Testbed {
         let (mut lost, mut sentences) =
             (summary.lost, summary.losses.iter().map(sentence).collect::<Vec<_>>());
         if summary.at_risk > 0 {
-            for writes in self.world.unreadable_writes() {
+            for writes in self.world.watch.unreadable_writes(&self.world.hosts) {
                 lost += writes.count;
                 sentences.push(format!("{writes}."));
             }
@@ -60,7 +60,7 @@ impl Testbed {
     /// clients that wait, and calls that went wrong. The last sentence names the versions, unless all servers have always been Redis 7.0.
     pub fn findings(&self) -> Vec<String> {
         let world = &self.world;
-        let nodes = || 0..world.procs.len() as u32;
+        let nodes = || 0..world.hosts.procs.len() as u32;
         let down = nodes().filter_map(|node| Some(format!("{}.", world.trouble_of(node)?)));
         let stuck = nodes().filter_map(|node| {
             Some(format!(

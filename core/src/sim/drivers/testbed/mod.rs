@@ -33,8 +33,8 @@ pub use task::Task;
 
 use crate::host::NetError;
 use crate::sim::drivers::scenario::{Console, STEPS_MAX, Scenario, TEXT_LEN_MAX, owner_of};
-use crate::sim::machines::trace::Life;
-use crate::sim::model::fault::Action;
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::Action;
 use crate::sim::processes::process::Process;
 use crate::sim::world::World;
 use application::Owner;
@@ -121,7 +121,7 @@ impl Testbed {
             #[cfg(feature = "redis")]
             injector: None,
         };
-        for process in &*testbed.world.procs {
+        for process in &*testbed.world.hosts.procs {
             if let Life::Refused { reason } = &process.life {
                 return Err(format!("{} does not start: {reason}", process.name));
             }
@@ -178,10 +178,11 @@ impl Testbed {
     /// # Errors
     /// There is no such master, or it has no replica.
     pub fn replica_of(&self, master: &str) -> Result<String, String> {
-        let index = self.world.procs.iter().position(|process| process.name.eq_ignore_ascii_case(master));
+        let index =
+            self.world.hosts.procs.iter().position(|process| process.name.eq_ignore_ascii_case(master));
         let index = index.ok_or_else(|| format!("there is no node `{master}`"))? as u32;
         let follows = |&replica: &u32| self.world.master_followed_by(replica) == Some(index);
-        let replica = (0..self.world.procs.len() as u32).find(follows);
+        let replica = (0..self.world.hosts.procs.len() as u32).find(follows);
         let replica = replica.ok_or_else(|| format!("no running server is a replica of {master}"))?;
         Ok(self.world.name_of_host(replica).to_owned())
     }
@@ -194,7 +195,7 @@ impl Testbed {
     /// All servers, in the order of their ports.
     pub fn addresses(&self) -> Vec<Address> {
         let address = |p: &Process| Address { name: p.name.clone(), host: p.ip.clone(), port: p.port };
-        self.world.procs.iter().map(address).collect()
+        self.world.hosts.procs.iter().map(address).collect()
     }
 
     /// The virtual time since the beginning, in microseconds.
@@ -287,7 +288,7 @@ impl Testbed {
     }
 
     fn process(&self, server: &str) -> Option<&Process> {
-        self.world.procs.iter().find(|process| process.name == server)
+        self.world.hosts.procs.iter().find(|process| process.name == server)
     }
 
     /// Whether the connection stands.

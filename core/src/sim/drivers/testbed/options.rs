@@ -3,8 +3,9 @@
 use crate::config::Config;
 use crate::resp::quoting::quote;
 use crate::sim::compat::sentinels::{MASTER_NAME, Monitor, SENTINELS_MAX};
-use crate::sim::compat::setup::{NODES_MAX, NodeSetup, Setup};
+use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::compat::versions::marked;
+use crate::sim::model::deployment::NODES_MAX;
 use crate::version::Version;
 
 /// Which servers there are.

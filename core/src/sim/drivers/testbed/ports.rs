@@ -307,7 +307,7 @@ impl Ports {
         let before = self.clients.len();
         for (index, port) in self.ports.iter().enumerate() {
             while let Some(mut stream) = port.listener.as_ref().and_then(next_client) {
-                let server = testbed.world.procs[index].name.clone();
+                let server = testbed.world.hosts.procs[index].name.clone();
                 // The world has a limit on its clients. Beyond it a connection is closed at once.
                 let Ok(socket) = testbed.connect(&server) else { continue };
                 let (token, both) =
@@ -326,7 +326,7 @@ impl Ports {
     /// Opens and closes ports as their servers run or not, and passes on what the servers have sent. The ports come first: a client that
     /// sees its connection end must not find the port still open.
     fn hand_on(&mut self, testbed: &mut Testbed) {
-        for (port, process) in self.ports.iter_mut().zip(&*testbed.world.procs) {
+        for (port, process) in self.ports.iter_mut().zip(&*testbed.world.hosts.procs) {
             if !process.life.has_process() {
                 port.listener = None;
             } else if port.listener.is_none() {

@@ -8,7 +8,7 @@ use super::{Owner, Socket, Testbed};
 use crate::host::{ConnId, Input, Output};
 use crate::node::client::Blocked;
 use crate::resp::show_requests;
-use crate::sim::machines::trace::Life;
+use crate::sim::model::observation::Life;
 use crate::sim::processes::process::Process;
 use vitrine_collections::OrdSet;
 
@@ -112,12 +112,12 @@ impl Testbed {
     }
 
     fn way(&self, socket: Socket) -> Option<crate::sim::machines::tcp::Way> {
-        self.world.net.way(self.world.clients.get(socket.0 as usize)?.link.conn?)
+        self.world.hosts.net.way(self.world.clients.all.get(socket.0 as usize)?.link.conn?)
     }
 
     fn wait_of(&self, socket: Socket) -> Wait {
         let Some(way) = self.way(socket) else { return Wait::Nothing };
-        let Some(process) = self.world.procs.get(way.to as usize) else { return Wait::Nothing };
+        let Some(process) = self.world.hosts.procs.get(way.to as usize) else { return Wait::Nothing };
         let is_cut_off = || way.is_opening && !self.world.faults_between(way.from, way.to).is_empty();
         if process.life == Life::PowerLost || way.is_stuck || is_cut_off() {
             return Wait::Nothing;

@@ -185,9 +185,9 @@ impl Testbed {
                 Stage::Owner { key } => Stage::Over(self.owner(key)),
                 Stage::Replica { master } => Stage::Over(self.replica_of(master)),
                 Stage::Version { node } => {
-                    let index = self.world.node_named(node);
+                    let index = self.world.hosts.node_named(node);
                     Stage::Over(
-                        index.map(|index| self.world.procs[index as usize].version().name().to_owned()),
+                        index.map(|index| self.world.hosts.procs[index as usize].version().name().to_owned()),
                     )
                 }
                 Stage::Run { until_us } => {
@@ -197,7 +197,8 @@ impl Testbed {
                 Stage::Script { script, is_typed } => {
                     script.go_on(&mut self.world, &mut self.console, end_us, EVENTS_MAX);
                     // Otherwise `until whole` would pass on the process that a `restart` is stopping.
-                    let restarts = self.world.procs.iter_mut().filter_map(|process| process.restart.as_mut());
+                    let restarts =
+                        self.world.hosts.procs.iter_mut().filter_map(|process| process.restart.as_mut());
                     restarts.for_each(|restart| restart.hides_old_process = true);
                     match script.refused().or_else(|| script.failures().first()) {
                         _ if !script.is_over() => return None,
@@ -223,7 +224,7 @@ impl Testbed {
         if let Some(help) = command.help_text() {
             return Ok(Stage::Over(Ok(help)));
         }
-        if let Command::Act(crate::sim::model::fault::Action::AddNode { .. }) = command {
+        if let Command::Act(crate::sim::model::op::Action::AddNode { .. }) = command {
             return Err("a test's servers get their ports at startup, so none can be added later".into());
         }
         if let Command::Time(TimeCommand::RunFor { us: us @ 1000..TIME_US_MAX }) = command {

@@ -6,7 +6,7 @@
 //! this future has not is left out. Numbers of messages mean nothing in another future.
 
 use super::Timeline;
-use crate::sim::model::fault::{Action, ActionRecord};
+use crate::sim::model::op::{Action, ActionRecord};
 use std::collections::VecDeque;
 
 /// How long before the fault the run is left, in virtual microseconds: a command that changes a setting has arrived by then.
@@ -67,12 +67,12 @@ impl Again {
     }
 
     fn once_more(&mut self, time: &mut Timeline, action: Action) {
-        let before = time.world().clients.len() as u32;
+        let before = time.world().clients.all.len() as u32;
         let makes_fault = matches!(action, Action::Fault { .. });
         let makes_client = match &action {
             Action::OpenTerminal { .. } | Action::AddClient { .. } => true,
             // One that has ended begins again under the number that it has.
-            Action::StartWorkload { name, .. } => time.world().workload_number(name).is_none(),
+            Action::StartWorkload { name, .. } => time.world().clients.workload_number(name).is_none(),
             Action::StartApp { name, .. } => time.world().app_number(name).is_none(),
             Action::MoveSlots { .. } => !std::mem::replace(&mut self.had_mover, true),
             _ => false,
@@ -133,9 +133,9 @@ impl Timeline {
     /// # Errors
     /// No such code has run yet, the new one cannot start, or there are too many branches.
     pub fn again_with_code(&mut self, name: &str, code: &str) -> Result<Again, String> {
-        let start = self.world.app_start(name);
+        let start = self.world.clients.app_start(&self.world.hosts, name);
         let start = start.ok_or_else(|| format!("No code `{name}` has run yet. Run it first."))?;
-        self.world.check_app(name, code)?;
+        self.world.clients.check_app(&self.world.hosts, name, code)?;
         let events = self.world.actions.get(start).map_or(0, |record| record.after_events);
         self.go_to_step(events + start as u64)?;
         let mut again = self.rest_of_run();
@@ -153,8 +153,8 @@ impl Timeline {
         Again {
             rest: self.branches[&self.current].actions.iter_from(world.actions.len()).cloned().collect(),
             until_us: self.end().at_us,
-            clients: numbers(world.clients.len() as u32),
-            faults: numbers(world.faults.last_number() + 1),
+            clients: numbers(world.clients.all.len() as u32),
+            faults: numbers(world.hosts.faults.last_number() + 1),
             had_mover: world.slot_move().is_some(),
             left_out: 0,
         }

@@ -1,10 +1,10 @@
 //! Two runs side by side at one instant: what became of the nodes, of the data, and of what clients were told.
 
 use super::{BranchId, Place, Timeline};
-use crate::sim::machines::trace::Life;
+use crate::sim::model::observation::Life;
 use crate::sim::observers::ledger::WriteView;
-use crate::sim::observers::view::TapeChange;
 use crate::sim::processes::process::Process;
+use crate::sim::processes::tape::TapeChange;
 use crate::sim::world::World;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -120,7 +120,7 @@ fn facts(process: Option<&Process>) -> NodeFacts {
 /// The keys of all masters with their digests, the database first.
 fn keys(world: &World) -> BTreeMap<(usize, Vec<u8>), [u8; 20]> {
     let mut all = BTreeMap::new();
-    for node in world.procs.iter().filter_map(|p| p.node()).filter(|node| !node.is_replica()) {
+    for node in world.hosts.procs.iter().filter_map(|p| p.node()).filter(|node| !node.is_replica()) {
         for db in 0..node.databases().len() {
             all.extend(node.key_digests(db).into_iter().map(|(key, digest)| ((db, key), digest)));
         }
@@ -200,10 +200,10 @@ impl Comparison {
     /// Two worlds at one instant whose runs parted there.
     pub fn of(a: &World, b: &World, parted: Place) -> Comparison {
         let mut nodes = Vec::new();
-        let only_b = b.procs.iter().filter(|process| a.node_index(&process.name).is_none());
-        for process in a.procs.iter().chain(only_b) {
+        let only_b = b.hosts.procs.iter().filter(|process| a.node_index(&process.name).is_none());
+        for process in a.hosts.procs.iter().chain(only_b) {
             let [in_a, in_b] =
-                [a, b].map(|world| Some(&world.procs[world.node_index(&process.name)? as usize]));
+                [a, b].map(|world| Some(&world.hosts.procs[world.node_index(&process.name)? as usize]));
             let (fa, fb) = (facts(in_a), facts(in_b));
             let files = |world: &World| world.durable_image(&process.name).unwrap_or_default();
             let (da, db) = (files(a), files(b));

@@ -10,9 +10,9 @@
 //! to unpack it again would take longer than to play the way. All others are packed ([`pack`](super::pack)), and none goes because such
 //! a copy lies beside it.
 
-use super::pack::Packed;
+use super::pack::{Packed, deflate_files, files_len, share_streams};
 use super::{BranchId, Place, Stop, Timeline};
-use crate::sim::model::fault::ActionRecord;
+use crate::sim::model::op::ActionRecord;
 use crate::sim::support::chunks::Chunks;
 use crate::sim::world::World;
 use crate::store::Db;
@@ -193,13 +193,13 @@ impl Timeline {
             return;
         }
         if !copy {
-            self.world.share_streams();
-            if self.world.files_len() > PLAIN_FILES_LEN_MAX {
-                self.world.deflate_files();
+            share_streams(&mut self.world.hosts);
+            if files_len(&self.world.hosts) > PLAIN_FILES_LEN_MAX {
+                deflate_files(&self.world.hosts);
             }
         }
         let mut world = self.world.clone();
-        world.forget_output();
+        world.clients.forget_output();
         branch.put(step, world, copy);
     }
 

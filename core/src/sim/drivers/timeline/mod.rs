@@ -15,7 +15,6 @@ mod again;
 pub mod compare;
 mod keep;
 mod pack;
-mod play;
 pub mod seek;
 pub mod summary;
 
@@ -23,7 +22,7 @@ use crate::sim::clients::terminal::TermLine;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::disk::DurableChange;
 use crate::sim::machines::trace::TraceFilter;
-use crate::sim::model::fault::{Action, ActionRecord, Target};
+use crate::sim::model::op::{Action, ActionRecord, Target};
 use crate::sim::support::chunks::Chunks;
 use crate::sim::world::{Progress, Step, World};
 pub use again::Again;
@@ -194,7 +193,7 @@ impl Timeline {
     /// otherwise, because they play the run again.
     pub fn skip_traffic(&mut self, on: bool) {
         self.skips_traffic = on;
-        self.world.s.trace.skip_traffic(on);
+        self.world.hosts.s.trace.skip_traffic(on);
     }
 
     /// Begins or ceases to note what becomes durable, as [`World::record_durable_changes`] does.
@@ -310,7 +309,7 @@ impl Timeline {
             }
             self.arrived();
         }
-        let waits = self.world.apps.is_due() && self.world.now_us() <= until_us;
+        let waits = self.world.clients.apps.is_due() && self.world.now_us() <= until_us;
         Progress { events, reached: reached && !waits }
     }
 
@@ -476,7 +475,7 @@ impl Timeline {
             let Some(world) = self.nearest_world(branch, stop) else { return self.thin() };
             self.world = world;
             self.world.listen_to(self.records, self.filter.clone());
-            self.world.s.trace.skip_traffic(self.skips_traffic);
+            self.world.hosts.s.trace.skip_traffic(self.skips_traffic);
             self.world.record_durable_changes(self.recording);
             if self.world.ledger().is_some() != self.ledger {
                 self.world.keep_ledger(self.ledger);
@@ -517,7 +516,7 @@ impl Timeline {
                 }
             }
         }
-        self.world.forget_output();
+        self.world.clients.forget_output();
         self.thin();
     }
 }

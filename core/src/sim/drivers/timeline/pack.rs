@@ -6,6 +6,7 @@
 
 use crate::node::Node;
 use crate::sim::machines::trace::Trace;
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::world::World;
 use crate::store::db::DbPatch;
 use std::rc::Rc;
@@ -28,12 +29,12 @@ impl Packed {
     /// Packs a state; `before` is another one of the same run, the nearest at best.
     pub fn new(mut world: World, before: Option<&Packed>) -> Packed {
         let nodes: Vec<Option<Rc<Node>>> =
-            world.procs.iter().map(|process| process.shared_node().cloned()).collect();
+            world.hosts.procs.iter().map(|process| process.shared_node().cloned()).collect();
         let lenders = lenders(&nodes);
         let mut patches = Vec::new();
-        for (at, process) in world.procs.iter_mut().enumerate() {
+        for (at, process) in world.hosts.procs.iter_mut().enumerate() {
             patches.push(Vec::new());
-            let base = before.and_then(|before| before.world.procs.get(at)?.shared_node());
+            let base = before.and_then(|before| before.world.hosts.procs.get(at)?.shared_node());
             let (Some(node), Some(base)) = (process.shared_node(), base) else { continue };
             if Rc::ptr_eq(node, base) || node.databases().iter().all(|db| db.is_empty()) {
                 continue;
@@ -60,7 +61,7 @@ impl Packed {
     pub fn unpack(&self) -> World {
         let mut world = self.world.clone();
         for (process, patches) in
-            world.procs.iter_mut().zip(&self.patches).filter(|(_, patches)| !patches.is_empty())
+            world.hosts.procs.iter_mut().zip(&self.patches).filter(|(_, patches)| !patches.is_empty())
         {
             let Some(node) = process.node_mut() else { continue };
             for (number, patch) in patches {
@@ -89,13 +90,13 @@ impl Packed {
 
     /// Drops the records of its trace.
     pub fn forget_records(&mut self) {
-        self.world.s.trace.forget_records();
+        self.world.hosts.s.trace.forget_records();
     }
 
     /// Folds its ledger up to the last minute. The counts stay the same.
     pub fn fold_ledger(&mut self) {
         if let Some(ledger) = &mut self.world.watch.ledger {
-            ledger.fold(&self.world.procs, SLIM_UNFOLDED_US);
+            ledger.fold(&self.world.hosts.procs, SLIM_UNFOLDED_US);
         }
     }
 
@@ -120,37 +121,35 @@ fn lenders(nodes: &[Option<Rc<Node>>]) -> Vec<Option<usize>> {
     histories.collect()
 }
 
-impl World {
-    /// How long all durable files are together, in bytes.
-    pub(super) fn files_len(&self) -> u64 {
-        let disks = self.procs.iter().map(|process| &process.disk);
-        disks.flat_map(|disk| disk.durable_paths().filter_map(|path| disk.durable_len(path))).sum()
-    }
+/// How long all durable files are together, in bytes.
+pub(super) fn files_len(hosts: &Hosts) -> u64 {
+    let disks = hosts.procs.iter().map(|process| &process.disk);
+    disks.flat_map(|disk| disk.durable_paths().filter_map(|path| disk.durable_len(path))).sum()
+}
 
-    /// Deflates what append-only files have got since the last checkpoint.
-    pub(super) fn deflate_files(&self) {
-        let mut left = DEFLATED_BLOCKS_MAX;
-        for process in &*self.procs {
-            left -= process.disk.deflate(left);
-        }
+/// Deflates what append-only files have got since the last checkpoint.
+pub(super) fn deflate_files(hosts: &Hosts) {
+    let mut left = DEFLATED_BLOCKS_MAX;
+    for process in &*hosts.procs {
+        left -= process.disk.deflate(left);
     }
+}
 
-    /// Lets nodes with the same replication stream keep its bytes once.
-    pub(super) fn share_streams(&mut self) {
-        let nodes: Vec<Option<Rc<Node>>> =
-            self.procs.iter().map(|process| process.shared_node().cloned()).collect();
-        let lent = lenders(&nodes).into_iter().enumerate().filter_map(|(at, lender)| {
-            let backlog = |at: usize| nodes[at].as_ref()?.replication().backlog.as_ref();
-            Some((at, backlog(at)?.lendable(backlog(lender?)?)))
-        });
-        let lent: Vec<_> = lent.filter(|(_, blocks)| !blocks.is_empty()).collect();
-        drop(nodes);
-        for (at, blocks) in lent {
-            if let Some(node) = self.procs[at].node_mut()
-                && let Some(backlog) = node.backlog_mut()
-            {
-                backlog.borrow(blocks);
-            }
+/// Lets nodes with the same replication stream keep its bytes once.
+pub(super) fn share_streams(hosts: &mut Hosts) {
+    let nodes: Vec<Option<Rc<Node>>> =
+        hosts.procs.iter().map(|process| process.shared_node().cloned()).collect();
+    let lent = lenders(&nodes).into_iter().enumerate().filter_map(|(at, lender)| {
+        let backlog = |at: usize| nodes[at].as_ref()?.replication().backlog.as_ref();
+        Some((at, backlog(at)?.lendable(backlog(lender?)?)))
+    });
+    let lent: Vec<_> = lent.filter(|(_, blocks)| !blocks.is_empty()).collect();
+    drop(nodes);
+    for (at, blocks) in lent {
+        if let Some(node) = hosts.procs[at].node_mut()
+            && let Some(backlog) = node.backlog_mut()
+        {
+            backlog.borrow(blocks);
         }
     }
 }

@@ -5,8 +5,9 @@
 
 use super::{BranchId, Stop, Timeline};
 use crate::event::{Event, Opinion};
-use crate::sim::machines::trace::{Question, TraceFilter, TraceRecord, Why};
-use crate::sim::observers::view::TapeKind;
+use crate::sim::machines::trace::{TraceFilter, TraceRecord};
+use crate::sim::observers::explain::{Question, Why};
+use crate::sim::processes::tape::TapeKind;
 use crate::sim::world::World;
 
 /// How many records are kept while a run is searched or played again for its causes.
@@ -34,12 +35,12 @@ impl Timeline {
         let kept = self.world.trace().filter().clone();
         // Listening to more changes nothing; the records kept so far stay.
         self.world.listen_to(listening.max(RECORDS), TraceFilter::default());
-        self.world.s.trace.skip_traffic(false);
+        self.world.hosts.s.trace.skip_traffic(false);
         let mut sought = Sought { found: None, steps: 0, whole: false };
         while sought.steps < steps_max && sought.found.is_none() {
             let before = self.world.trace().last_id();
             if self.world.play_one(&self.branches[&self.current].actions, until_us).is_none() {
-                sought.whole = !self.world.apps.is_due();
+                sought.whole = !self.world.clients.apps.is_due();
                 break;
             }
             sought.steps += 1;
@@ -52,7 +53,7 @@ impl Timeline {
             self.arrived();
         }
         self.world.listen_to(listening, kept);
-        self.world.s.trace.skip_traffic(self.skips_traffic);
+        self.world.hosts.s.trace.skip_traffic(self.skips_traffic);
         sought
     }
 
@@ -66,7 +67,7 @@ impl Timeline {
             let (_, start) = self.nearest(self.current, Stop::Step(end - 1))?;
             let mut world = self.nearest_world(self.current, Stop::Step(end - 1))?;
             world.listen(RECORDS);
-            world.s.trace.skip_traffic(false);
+            world.hosts.s.trace.skip_traffic(false);
             let mut last = None;
             let actions = &self.branches[&self.current].actions;
             while world.steps() < end {
@@ -134,7 +135,7 @@ impl Timeline {
             step = at - 1;
         };
         world.listen_to(state.trace().capacity(), state.trace().filter().clone());
-        world.s.trace.skip_traffic(false);
+        world.hosts.s.trace.skip_traffic(false);
         let actions = &self.branches.get(&branch)?.actions;
         while world.steps() < state.steps() && world.play_one(actions, u64::MAX).is_some() {}
         world.pass_to(state.now_us());

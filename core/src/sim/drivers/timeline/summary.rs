@@ -2,9 +2,9 @@
 
 use super::{BranchId, Place, Timeline};
 use crate::event::{Event, Opinion};
-use crate::sim::machines::trace::Life;
-use crate::sim::model::fault::Action;
-use crate::sim::observers::view::{TapeChange, TapeKind};
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::Action;
+use crate::sim::processes::tape::{TapeChange, TapeKind};
 use serde::Serialize;
 
 /// One run.
@@ -175,7 +175,7 @@ impl Timeline {
                 ) {
                     return None;
                 }
-                (MarkerKind::Action, crate::sim::machines::trace::explain::action_words(action))
+                (MarkerKind::Action, crate::sim::observers::explain::action_words(action))
             }
             TapeKind::FaultOver { fault, .. } => (MarkerKind::Action, format!("ended: {}", fault.words())),
             TapeKind::Node { event } => match event {

@@ -1,8 +1,9 @@
 //! What becomes durable, when, and what a loss of power leaves.
 
-use super::{ChangeKind, Disk, Inode, NameOp, Unsynced, folder_of, normal};
+use super::{ChangeKind, Disk, Inode, NameOp, folder_of, normal};
 use crate::rng::Rng;
 use crate::sim::machines::content::PAGE_LEN;
+use crate::sim::model::fault::Unsynced;
 use std::rc::Rc;
 
 /// What a device writes as one.

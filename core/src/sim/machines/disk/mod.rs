@@ -23,69 +23,20 @@ mod lanes;
 mod trouble;
 
 pub(crate) use trouble::same_file;
-pub use trouble::{DiskTrouble, EioRule};
 
 use crate::host::{DiskError, DiskReply, DiskRequest, OpId};
 use crate::persist::ballast::Ballast;
 use crate::rng::Rng;
 use crate::sim::machines::content::{Content, PAGE_LEN};
-use crate::sim::processes::size::BallastLanes;
+use crate::sim::machines::lanes::BallastLanes;
+use crate::sim::model::fault::Unsynced;
+use crate::sim::model::fault::effect::DiskTrouble;
+use crate::sim::model::hardware::DiskSetup;
 use lanes::Lanes;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet};
-
-/// The disks of a world.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct DiskSetup {
-    /// A read or a look at a name, in microseconds.
-    pub read_us: u64,
-    /// A write to the page cache or a change of a name, in microseconds.
-    pub write_us: u64,
-    /// The least time of an fsync, in microseconds.
-    pub fsync_us: u64,
-    /// An fsync takes up to this much longer, evenly spread, in microseconds.
-    pub fsync_jitter_us: u64,
-    /// How many bytes the device reads or writes in a second; 0 for no limit.
-    pub bandwidth_bytes_per_s: u64,
-    /// How much fits on it, in bytes; 0 for no limit.
-    pub capacity_bytes: u64,
-    /// After how long the kernel writes dirty pages back by itself, in microseconds; 0 for never.
-    pub writeback_us: u64,
-}
-
-impl Default for DiskSetup {
-    fn default() -> Self {
-        DiskSetup {
-            read_us: 60,
-            write_us: 15,
-            fsync_us: 800,
-            fsync_jitter_us: 400,
-            bandwidth_bytes_per_s: 400_000_000,
-            capacity_bytes: 0,
-            writeback_us: 30_000_000,
-        }
-    }
-}
-
-/// What happens to unsynced bytes when the power goes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Unsynced {
-    /// They are gone.
-    #[default]
-    Lost,
-    /// They are all there: the device got to them in time.
-    Kept,
-    /// A random number of dirty pages from the front of each file is kept, and a random number of entries of the journal.
-    Prefix,
-    /// Any dirty page may be kept or lost: what lies between reads as zeros.
-    Subset,
-    /// Any dirty sector of 512 bytes may be kept or lost: a page can be half old and half new (a torn write).
-    Torn,
-}
 
 /// One change of what is durable, for whoever mirrors a disk (the page's IndexedDB).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

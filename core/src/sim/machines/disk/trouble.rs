@@ -4,39 +4,8 @@ use super::{ChangeKind, Disk, folder_of, normal};
 use crate::rng::Rng;
 use crate::sim::machines::content::PAGE_LEN;
 use crate::sim::model::fault::EioOn;
-use serde::{Deserialize, Serialize};
+use crate::sim::model::fault::effect::{DiskTrouble, EioRule};
 use std::rc::Rc;
-
-/// What is wrong with a disk. The default is a disk with nothing wrong.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct DiskTrouble {
-    /// It holds no more than this many bytes, counted in whole pages of 4 KiB.
-    pub capacity_bytes: Option<u64>,
-    /// Every change fails with EROFS.
-    pub read_only: bool,
-    /// What fails with EIO.
-    pub eio: Vec<EioRule>,
-    /// FSYNC says that it has made something durable, and it has not.
-    pub fsync_lies: bool,
-    /// Renames are not made durable.
-    pub renames_lost: bool,
-    /// Nothing completes.
-    pub stalled: bool,
-    /// Everything takes this many times as long; 0 and 1 change nothing.
-    pub slow_factor: u32,
-}
-
-/// Some operations fail with EIO.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EioRule {
-    /// The number of the fault.
-    pub fault: u32,
-    /// How often it still happens, if not always.
-    pub left: Option<u32>,
-    /// Which operations.
-    pub on: EioOn,
-}
 
 pub(crate) fn same_file(a: &str, b: &str) -> bool {
     a == b || normal(&a.into()).is_some_and(|a| normal(&b.into()) == Some(a))

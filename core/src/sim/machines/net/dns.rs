@@ -4,7 +4,7 @@ use super::Net;
 use super::records::Records;
 use crate::host::resolver::LookupError;
 use crate::rng::Rng;
-use crate::sim::clients::terminal::loopback::is_loopback;
+use crate::sim::model::deployment::is_loopback;
 use crate::sim::model::fault::{ANY_HOST, DnsTrouble};
 use core::net::IpAddr;
 use std::rc::Rc;

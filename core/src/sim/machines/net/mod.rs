@@ -10,44 +10,16 @@ pub mod rules;
 
 use crate::conns::ConnMap;
 use crate::host::{ConnId, Listener, NetError};
-use crate::sim::clients::workload::LoadConn;
-use crate::sim::compat::setup::is_shared;
-use crate::sim::machines::net::rules::Rule;
+use crate::sim::machines::lanes::BallastLanes;
 use crate::sim::machines::queue::{ConnRef, Sched};
 use crate::sim::machines::tcp::Conn;
-use crate::sim::processes::nodes::renumbered;
-use crate::sim::processes::size::BallastLanes;
+use crate::sim::model::deployment::is_shared;
+use crate::sim::model::hardware::NetSetup;
 use crate::sim::support::chunks::Chunks;
-use serde::{Deserialize, Serialize};
+use rules::Rule;
 use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
-
-/// The network of a world.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct NetSetup {
-    /// The least time that a segment takes from host to host, in microseconds.
-    pub latency_us: u64,
-    /// A segment takes up to this much longer, evenly spread, in microseconds.
-    pub jitter_us: u64,
-    /// What a host can send in a second, in bytes; 0 for no limit.
-    pub bandwidth_bytes_per_s: u64,
-    /// After how long without an answer a connection whose other end is out of reach is given up although nothing is
-    /// sent over it: `tcp-keepalive 300` makes it 300 s and three probes 100 s apart (anet.c 7.0.15).
-    pub keepalive_us: u64,
-}
-
-impl Default for NetSetup {
-    fn default() -> Self {
-        NetSetup {
-            latency_us: 200,
-            jitter_us: 100,
-            bandwidth_bytes_per_s: 125_000_000,
-            keepalive_us: 600_000_000,
-        }
-    }
-}
 
 /// Whose one end of a connection is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -305,4 +277,16 @@ impl Net {
         host.card_free_us = start + (len as u64).saturating_mul(1_000_000) / rate;
         host.card_free_us
     }
+}
+
+/// A connection of a workload, as its network events name it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct LoadConn {
+    pub index: u32,
+    pub generation: u32,
+}
+
+/// The number that a host has after a node was put at the number `at`.
+pub(crate) fn renumbered(host: u32, at: u32) -> u32 {
+    host + u32::from(host >= at)
 }

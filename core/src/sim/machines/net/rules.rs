@@ -4,11 +4,11 @@
 //! concerns it says. Rules are asked for each segment: there are as many as there are faults, which is few, where paths are the square
 //! of the hosts.
 
+use super::{Net, renumbered};
 use crate::rng::Rng;
-use crate::sim::machines::net::Net;
 use crate::sim::machines::queue::{Ev, Sched};
 use crate::sim::model::fault::Delay;
-use crate::sim::processes::nodes::renumbered;
+use crate::sim::model::fault::effect::LinkEffect;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
@@ -18,39 +18,19 @@ pub const PATHS_MAX: usize = 10_000;
 
 const MILLION: u64 = 1_000_000;
 
-/// What a rule does to a segment.
-#[derive(Clone, Debug)]
-pub(crate) enum Effect {
-    Cut,
-    Hold,
-    Loss(u32),
-    Delay(Delay),
-    Bandwidth(u64),
-    Duplicate(u32),
-    Late {
-        ppm: u32,
-        by_us: u64,
-    },
-    /// The group of each host, 0 for none. With `one_way` earlier groups reach later ones.
-    Parted {
-        group: Rc<Vec<u16>>,
-        one_way: bool,
-    },
-}
-
 /// A rule for one path, or for many: `None` is any host.
 #[derive(Clone, Debug)]
 pub(crate) struct Rule {
     pub from: Option<u32>,
     pub to: Option<u32>,
-    pub effect: Effect,
+    pub effect: LinkEffect,
 }
 
 impl Rule {
     /// A new host has the number `at`. It is on no side of a partition.
     pub(super) fn renumber_hosts(&mut self, at: u32) {
         self.from.iter_mut().chain(&mut self.to).for_each(|host| *host = renumbered(*host, at));
-        if let Effect::Parted { group, .. } = &mut self.effect
+        if let LinkEffect::Parted { group, .. } = &mut self.effect
             && group.len() > at as usize
         {
             Rc::make_mut(group).insert(at as usize, 0);
@@ -64,9 +44,9 @@ impl Rule {
     /// Whether it stops everything on a path that it concerns.
     fn stops(&self, from: u32, to: u32) -> bool {
         match &self.effect {
-            Effect::Cut | Effect::Hold => true,
-            Effect::Loss(ppm) => u64::from(*ppm) >= MILLION,
-            Effect::Parted { group, one_way } => {
+            LinkEffect::Cut | LinkEffect::Hold => true,
+            LinkEffect::Loss(ppm) => u64::from(*ppm) >= MILLION,
+            LinkEffect::Parted { group, one_way } => {
                 let of = |host: u32| group.get(host as usize).copied().unwrap_or(0);
                 let (a, b) = (of(from), of(to));
                 a != 0 && b != 0 && if *one_way { a > b } else { a != b }
@@ -119,7 +99,7 @@ impl Net {
     pub fn set_rules(&mut self, s: &mut Sched, rules: Vec<Rule>) {
         let held = self.held_back();
         self.rules = rules;
-        if !self.rules.iter().any(|r| matches!(r.effect, Effect::Bandwidth(_))) {
+        if !self.rules.iter().any(|r| matches!(r.effect, LinkEffect::Bandwidth(_))) {
             self.wire_free_us.clear();
         }
         self.paths_changed(s);
@@ -137,7 +117,7 @@ impl Net {
     /// Whether what goes from host to host is held back, and by nothing but that.
     pub(crate) fn only_held(&self, from: u32, to: u32) -> bool {
         let mut stopping = self.rules.iter().filter(|r| r.concerns(from, to) && r.stops(from, to)).peekable();
-        stopping.peek().is_some() && stopping.all(|r| matches!(r.effect, Effect::Hold))
+        stopping.peek().is_some() && stopping.all(|r| matches!(r.effect, LinkEffect::Hold))
     }
 
     /// What the rules make of one segment that leaves now.
@@ -148,9 +128,9 @@ impl Net {
         }
         for rule in self.rules.iter().filter(|r| r.concerns(from, to)) {
             match rule.effect {
-                Effect::Loss(ppm) if u64::from(ppm) < MILLION => fate.lost |= happens(rng, ppm),
-                Effect::Duplicate(ppm) => fate.twice |= happens(rng, ppm),
-                Effect::Late { ppm, by_us } if happens(rng, ppm) => fate.later_us += by_us,
+                LinkEffect::Loss(ppm) if u64::from(ppm) < MILLION => fate.lost |= happens(rng, ppm),
+                LinkEffect::Duplicate(ppm) => fate.twice |= happens(rng, ppm),
+                LinkEffect::Late { ppm, by_us } if happens(rng, ppm) => fate.later_us += by_us,
                 _ => {}
             }
         }
@@ -160,7 +140,7 @@ impl Net {
     /// Whether one segment is lost on its way.
     pub(crate) fn loses(&self, rng: &mut Rng, from: u32, to: u32) -> bool {
         let losses = |rule: &Rule| match rule.effect {
-            Effect::Loss(ppm) if rule.concerns(from, to) && u64::from(ppm) < MILLION => Some(ppm),
+            LinkEffect::Loss(ppm) if rule.concerns(from, to) && u64::from(ppm) < MILLION => Some(ppm),
             _ => None,
         };
         !self.plain && from != to && self.rules.iter().filter_map(losses).any(|ppm| happens(rng, ppm))
@@ -170,7 +150,7 @@ impl Net {
     pub(super) fn rules_delay(&self, rng: &mut Rng, from: u32, to: u32) -> u64 {
         let mut longer = 0u64;
         for rule in self.rules.iter().filter(|r| r.concerns(from, to)) {
-            if let Effect::Delay(delay) = rule.effect {
+            if let LinkEffect::Delay(delay) = rule.effect {
                 longer += delay.draw(rng);
             }
         }
@@ -191,7 +171,7 @@ impl Net {
     /// What faults limit a path to, in bytes a second.
     pub(crate) fn path_bandwidth(&self, from: u32, to: u32) -> Option<u64> {
         let rates = self.rules.iter().filter(|r| r.concerns(from, to)).filter_map(|r| match r.effect {
-            Effect::Bandwidth(rate) => Some(rate.max(1)),
+            LinkEffect::Bandwidth(rate) => Some(rate.max(1)),
             _ => None,
         });
         rates.min()
@@ -203,7 +183,7 @@ impl Net {
         let count = self.hosts.len() as u32;
         let all = |host: Option<u32>| host.map_or(0..count, |h| h..h + 1);
         for rule in &self.rules {
-            if matches!(rule.effect, Effect::Parted { .. }) {
+            if matches!(rule.effect, LinkEffect::Parted { .. }) {
                 continue;
             }
             for from in all(rule.from) {
@@ -232,17 +212,17 @@ impl Net {
 impl Rule {
     fn tell(&self, path: &mut PathState) {
         match self.effect {
-            Effect::Cut => path.cut = true,
-            Effect::Hold => path.held = true,
-            Effect::Loss(ppm) => path.loss_ppm = together(path.loss_ppm, ppm),
-            Effect::Delay(delay) => path.delays.push(delay),
-            Effect::Bandwidth(rate) => {
+            LinkEffect::Cut => path.cut = true,
+            LinkEffect::Hold => path.held = true,
+            LinkEffect::Loss(ppm) => path.loss_ppm = together(path.loss_ppm, ppm),
+            LinkEffect::Delay(delay) => path.delays.push(delay),
+            LinkEffect::Bandwidth(rate) => {
                 let least = path.bandwidth_bytes_per_s.map_or(rate, |r| r.min(rate));
                 path.bandwidth_bytes_per_s = Some(least);
             }
-            Effect::Duplicate(ppm) => path.duplicate_ppm = together(path.duplicate_ppm, ppm),
-            Effect::Late { ppm, .. } => path.late_ppm = together(path.late_ppm, ppm),
-            Effect::Parted { .. } => {}
+            LinkEffect::Duplicate(ppm) => path.duplicate_ppm = together(path.duplicate_ppm, ppm),
+            LinkEffect::Late { ppm, .. } => path.late_ppm = together(path.late_ppm, ppm),
+            LinkEffect::Parted { .. } => {}
         }
     }
 }
@@ -250,7 +230,7 @@ impl Rule {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::machines::net::NetSetup;
+    use crate::sim::model::hardware::NetSetup;
 
     fn net() -> (Sched, Net) {
         let mut net = Net::new(NetSetup::default());
@@ -260,18 +240,18 @@ mod tests {
         (Sched::new(1), net)
     }
 
-    fn rule(from: Option<u32>, to: Option<u32>, effect: Effect) -> Rule {
+    fn rule(from: Option<u32>, to: Option<u32>, effect: LinkEffect) -> Rule {
         Rule { from, to, effect }
     }
 
     #[test]
     fn one_direction_many_and_all() {
         let (mut s, mut net) = net();
-        net.set_rules(&mut s, vec![rule(Some(0), Some(1), Effect::Cut)]);
+        net.set_rules(&mut s, vec![rule(Some(0), Some(1), LinkEffect::Cut)]);
         assert!(!net.open(0, 1) && net.open(1, 0) && net.open(0, 2));
-        net.set_rules(&mut s, vec![rule(None, Some(2), Effect::Hold)]);
+        net.set_rules(&mut s, vec![rule(None, Some(2), LinkEffect::Hold)]);
         assert!(!net.open(0, 2) && !net.open(3, 2) && net.open(2, 0) && net.open(2, 2));
-        net.set_rules(&mut s, vec![rule(None, None, Effect::Loss(1_000_000))]);
+        net.set_rules(&mut s, vec![rule(None, None, LinkEffect::Loss(1_000_000))]);
         assert!(!net.open(3, 0) && net.open(3, 3), "all is lost but what stays on the host");
         assert_eq!(net.paths().len(), 12);
     }
@@ -280,7 +260,7 @@ mod tests {
     fn sides_cannot_reach_each_other_and_bridges_reach_both() {
         let (mut s, mut net) = net();
         let group = Rc::new(vec![1, 2, 0, 2]);
-        let parted = |one_way| rule(None, None, Effect::Parted { group: group.clone(), one_way });
+        let parted = |one_way| rule(None, None, LinkEffect::Parted { group: group.clone(), one_way });
         net.set_rules(&mut s, vec![parted(false)]);
         assert!(!net.open(0, 1) && !net.open(1, 0) && net.open(1, 3));
         assert!(net.open(0, 2) && net.open(2, 3));
@@ -293,9 +273,9 @@ mod tests {
     #[test]
     fn rules_add_up() {
         let (mut s, mut net) = net();
-        let mut rules = vec![rule(Some(0), Some(1), Effect::Loss(500_000)); 2];
-        rules.extend([1000, 300].map(|rate| rule(Some(0), None, Effect::Bandwidth(rate))));
-        rules.extend([5, 7].map(|us| rule(None, Some(1), Effect::Delay(Delay::Fixed { us }))));
+        let mut rules = vec![rule(Some(0), Some(1), LinkEffect::Loss(500_000)); 2];
+        rules.extend([1000, 300].map(|rate| rule(Some(0), None, LinkEffect::Bandwidth(rate))));
+        rules.extend([5, 7].map(|us| rule(None, Some(1), LinkEffect::Delay(Delay::Fixed { us }))));
         net.set_rules(&mut s, rules);
         let lost = (0..10_000).filter(|_| net.fate(&mut s.rng, 0, 1).lost).count();
         assert!((7_350..7_650).contains(&lost), "{lost}");

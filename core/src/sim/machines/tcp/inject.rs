@@ -3,8 +3,8 @@
 use super::{Body, Conn, Phase, Segment};
 use crate::sim::machines::net::Net;
 use crate::sim::machines::queue::{ConnRef, Ev, Sched};
-use crate::sim::machines::trace::Channel;
 use crate::sim::model::fault::{ANY_HOST, Direction, Link};
+use crate::sim::model::op::Channel;
 
 impl Net {
     /// Where a message in flight is: connection, direction, place.

@@ -17,7 +17,6 @@
 //! - a process that ends closes its connections (the peer reads end of file, or a reset if bytes were unread); a host that loses
 //!   power does not: its peers find out by a reset once it is up again and they send, by the time-out, or by keepalive.
 
-mod backlog;
 mod ballast;
 mod inject;
 mod keepalive;
@@ -31,7 +30,8 @@ use crate::host::{ConnId, Listener, NetError};
 use crate::persist::ballast::Ballast;
 use crate::sim::machines::net::{Mail, Net, Notice, Owner};
 use crate::sim::machines::queue::{ConnRef, Ev, Sched};
-use crate::sim::machines::trace::{self, BusKind, Channel, Tag, TraceKind};
+use crate::sim::machines::trace::{self, BusKind, Tag, TraceKind};
+use crate::sim::model::op::Channel;
 use crate::sim::support::shared::own;
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -232,7 +232,7 @@ impl Net {
             own(conn)
                 .ends
                 .iter_mut()
-                .for_each(|end| end.host = crate::sim::processes::nodes::renumbered(end.host, at));
+                .for_each(|end| end.host = crate::sim::machines::net::renumbered(end.host, at));
         }
     }
 
@@ -591,7 +591,7 @@ impl Net {
         }
     }
 
-    fn syn(&mut self, s: &mut Sched, conn: ConnRef) {
+    pub(crate) fn syn(&mut self, s: &mut Sched, conn: ConnRef) {
         let Some(c) = self.get(conn) else { return };
         let (from, to, port) = (c.ends[0].host, c.ends[1].host, c.ends[1].port);
         // A SYN that was held back may come beside the one that was tried again.
@@ -612,7 +612,7 @@ impl Net {
         s.after(latency, Ev::SynAnswer { conn, refused: listening.is_none() });
     }
 
-    fn syn_lost(&mut self, s: &mut Sched, conn: ConnRef) {
+    pub(crate) fn syn_lost(&mut self, s: &mut Sched, conn: ConnRef) {
         let Some(c) = self.get(conn) else { return };
         let Phase::Connecting { tries } = c.phase else { return };
         c.phase = Phase::Connecting { tries: tries + 1 };

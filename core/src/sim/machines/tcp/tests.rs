@@ -1,8 +1,9 @@
 //! What two processes see of TCP when nothing is wrong, and when something is.
 
 use super::*;
-use crate::sim::machines::net::NetSetup;
-use crate::sim::machines::net::rules::{Effect, Rule};
+use crate::sim::machines::net::rules::Rule;
+use crate::sim::model::fault::effect::LinkEffect;
+use crate::sim::model::hardware::NetSetup;
 
 const PORT: u16 = 7001;
 
@@ -93,10 +94,10 @@ impl Pair {
         if cut {
             self.cuts.push((from, to));
         }
-        self.rules(self.cuts.clone().into_iter().map(|(from, to)| (from, to, Effect::Cut)).collect());
+        self.rules(self.cuts.clone().into_iter().map(|(from, to)| (from, to, LinkEffect::Cut)).collect());
     }
 
-    fn rules(&mut self, rules: Vec<(u32, u32, Effect)>) {
+    fn rules(&mut self, rules: Vec<(u32, u32, LinkEffect)>) {
         let rule = |(from, to, effect)| Rule { from: Some(from), to: Some(to), effect };
         self.net.set_rules(&mut self.s, rules.into_iter().map(rule).collect());
     }
@@ -261,7 +262,7 @@ fn a_reader_that_holds_back_gets_everything_later_and_in_order() {
 #[test]
 fn loss_delays_and_bandwidth_spreads() {
     let mut pair = Pair::connected();
-    pair.rules(vec![(0, 1, Effect::Loss(500_000))]);
+    pair.rules(vec![(0, 1, LinkEffect::Loss(500_000))]);
     let begin = pair.s.now_us;
     for i in 0..100u8 {
         pair.send(0, &[i]);
@@ -289,7 +290,7 @@ fn in_flight(pair: &Pair) -> u64 {
 #[test]
 fn what_is_held_back_arrives_when_it_is_let_go() {
     let mut pair = Pair::connected();
-    pair.rules(vec![(0, 1, Effect::Hold)]);
+    pair.rules(vec![(0, 1, LinkEffect::Hold)]);
     pair.send(0, b"one");
     pair.run(5_000_000);
     pair.send(0, b"two");
@@ -303,10 +304,10 @@ fn what_is_held_back_arrives_when_it_is_let_go() {
     pair.run(1_000);
     assert_eq!(pair.got, b"onetwothree", "and the stream is as it was");
     // Held and cut: the end of the one is not the end of the other.
-    pair.rules(vec![(0, 1, Effect::Hold), (0, 1, Effect::Cut)]);
+    pair.rules(vec![(0, 1, LinkEffect::Hold), (0, 1, LinkEffect::Cut)]);
     pair.send(0, b"!");
     pair.run(1_000_000);
-    pair.rules(vec![(0, 1, Effect::Cut)]);
+    pair.rules(vec![(0, 1, LinkEffect::Cut)]);
     pair.run(1_000_000);
     assert_eq!(pair.got, b"onetwothree");
     pair.rules(vec![]);
@@ -319,7 +320,7 @@ fn what_is_held_back_arrives_when_it_is_let_go() {
 #[test]
 fn a_connection_that_is_held_back_opens_when_it_is_let_go() {
     let mut pair = Pair::begin(NetSetup::default());
-    pair.rules(vec![(1, 0, Effect::Hold)]);
+    pair.rules(vec![(1, 0, LinkEffect::Hold)]);
     pair.run(2_500_000);
     assert!(!pair.connected);
     pair.rules(vec![]);
@@ -334,7 +335,7 @@ fn a_connection_that_is_held_back_opens_when_it_is_let_go() {
 #[test]
 fn a_held_path_kills_a_connection_as_a_cut_does() {
     let mut pair = Pair::connected();
-    pair.rules(vec![(0, 1, Effect::Hold)]);
+    pair.rules(vec![(0, 1, LinkEffect::Hold)]);
     pair.send(0, b"x");
     pair.run(2_000_000_000);
     assert_eq!(pair.ended.0.unwrap().1, NetError::TimedOut);
@@ -405,8 +406,8 @@ fn a_delayed_message_is_late_and_a_duplicated_one_is_read_once() {
 fn overtaken_and_doubled_segments_cost_time_and_no_bytes() {
     let mut pair = Pair::connected();
     pair.rules(vec![
-        (0, 1, Effect::Late { ppm: 200_000, by_us: 50_000 }),
-        (0, 1, Effect::Duplicate(500_000)),
+        (0, 1, LinkEffect::Late { ppm: 200_000, by_us: 50_000 }),
+        (0, 1, LinkEffect::Duplicate(500_000)),
     ]);
     let begin = pair.s.now_us;
     for i in 0..200u8 {
@@ -442,7 +443,7 @@ fn a_reset_reaches_the_ends_that_it_is_sent_to() {
 #[test]
 fn a_slow_link_carries_so_many_bytes_a_second() {
     let mut pair = Pair::connected();
-    pair.rules(vec![(0, 1, Effect::Bandwidth(100_000))]);
+    pair.rules(vec![(0, 1, LinkEffect::Bandwidth(100_000))]);
     pair.send(0, &[0; 60_000]);
     pair.send(0, b"end");
     pair.run(550_000);

@@ -1,6 +1,6 @@
 //! What is under way on a connection, for observers.
 
-use super::{Phase, Stream};
+use super::{Phase, SYN_RETRY_COUNT_MAX, Stream};
 use crate::host::ConnId;
 use crate::sim::machines::net::{Net, Owner};
 use crate::sim::machines::queue::ConnRef;
@@ -41,5 +41,14 @@ impl Net {
             is_moving: is_opening || conn.streams.iter().any(moves),
             is_stuck: conn.streams.iter().any(is_stuck),
         })
+    }
+}
+
+impl Net {
+    /// Returns the host and the port that a SYN is for, unless its sender has given up.
+    pub fn syn_target(&mut self, conn: ConnRef) -> Option<(u32, u16)> {
+        let syn = self.get(conn)?;
+        let is_alive = matches!(syn.phase, Phase::Connecting { tries } if tries <= SYN_RETRY_COUNT_MAX);
+        is_alive.then_some((syn.ends[1].host, syn.ends[1].port))
     }
 }

@@ -6,10 +6,12 @@
 //! it came from. It only watches: nothing of it flows back.
 
 use super::sentinel::{Sentinels, tells_failover};
-use super::{ALSO_MAX, BusKind, Channel, Life, TraceKind};
+use super::{ALSO_MAX, BusKind, TraceKind};
 use crate::event::{Event, Opinion, SentinelEvent};
 use crate::host::resolver::TIMEOUT_US;
-use crate::sim::model::fault::{Action, DnsTrouble, Fault, Scope};
+use crate::sim::model::fault::{DnsTrouble, Fault, Scope};
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::{Action, Channel};
 use crate::sim::processes::lookup::name_in_record;
 use crate::sim::processes::supervisor::is_failed_check;
 use smallvec::SmallVec;
@@ -133,7 +135,7 @@ pub(crate) struct Seen {
     names: Vec<String>,
     /// The instant of the last record.
     now_us: u64,
-    pub(super) sentinels: Sentinels,
+    pub sentinels: Sentinels,
 }
 
 impl Seen {
@@ -153,7 +155,7 @@ impl Seen {
 
     /// A new node has the number `at`. Only these two have hosts of clients in them.
     pub fn renumber_hosts(&mut self, at: u32) {
-        let new = |host| crate::sim::processes::nodes::renumbered(host, at);
+        let new = |host| crate::sim::machines::net::renumbered(host, at);
         for pairs in [&mut self.ended, &mut self.asked] {
             *pairs = pairs.iter().map(|(&(a, b), &record)| ((new(a), new(b)), record)).collect();
         }

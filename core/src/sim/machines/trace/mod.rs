@@ -15,18 +15,18 @@
 //! below 100 MiB; clones of a world share it.
 
 mod cause;
-pub mod explain;
 pub mod filter;
 mod hash;
-mod sentinel;
+pub(crate) mod sentinel;
 
 use crate::event::Event;
 use crate::host::{DiskError, LogLevel, NetError};
-use crate::sim::model::fault::{Action, Fault};
-use crate::sim::processes::nodes::renumbered;
+use crate::sim::machines::net::renumbered;
+use crate::sim::model::fault::Fault;
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::{Action, Channel};
 use crate::sim::support::chunks::Chunks;
 use cause::Seen;
-pub use explain::{Question, Why};
 pub use filter::{TraceClass, TraceFilter};
 pub use hash::TraceHash;
 pub(crate) use sentinel::vote_of;
@@ -128,47 +128,6 @@ impl BusKind {
             10 => BusKind::PublishShard,
             _ => BusKind::Unknown,
         }
-    }
-}
-
-/// What a connection carries.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Channel {
-    /// RESP: clients, and a replica's link to its master.
-    Resp,
-    /// The cluster bus.
-    Bus,
-}
-
-/// Whether a process lives.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "state", rename_all = "kebab-case")]
-pub enum Life {
-    /// It runs.
-    Running,
-    /// It is stopped (SIGSTOP); its kernel goes on.
-    Paused,
-    /// It was killed (SIGKILL); the page cache of its host is intact.
-    Killed,
-    /// Its host has no power.
-    PowerLost,
-    /// It ended by itself.
-    Exited {
-        /// The exit code.
-        code: i32,
-    },
-    /// It refused to start.
-    Refused {
-        /// What redis-server prints before it exits.
-        reason: String,
-    },
-}
-
-impl Life {
-    /// Whether there is a process (running or stopped).
-    pub fn has_process(&self) -> bool {
-        matches!(self, Life::Running | Life::Paused)
     }
 }
 

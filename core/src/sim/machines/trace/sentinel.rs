@@ -27,7 +27,7 @@ struct Steps {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Sentinels {
+pub(crate) struct Sentinels {
     /// Nodes by their place, and Sentinels by their id.
     places: OrdMap<Place, u32>,
     ids: OrdMap<String, u32>,
@@ -101,7 +101,7 @@ impl Sentinels {
         self.orders.remove(&node);
     }
 
-    pub fn add_causes(&self, sentinel: u32, event: &SentinelEvent, because: &mut Because) {
+    pub(super) fn add_causes(&self, sentinel: u32, event: &SentinelEvent, because: &mut Because) {
         let none = Steps::default();
         let of = |sentinel: Option<u32>| {
             sentinel.and_then(|sentinel| self.steps.get(&(event.master.clone(), sentinel))).unwrap_or(&none)
@@ -189,7 +189,7 @@ impl Sentinels {
 }
 
 /// What an event says. `it` is the name of the node that it is about, or of the candidate of a vote.
-pub(super) fn sentence(who: &str, it: &str, event: &SentinelEvent) -> String {
+pub(crate) fn sentence(who: &str, it: &str, event: &SentinelEvent) -> String {
     let epoch = vote_of(event).map_or(event.epoch, |(_, epoch)| epoch);
     let words = match event.kind.as_str() {
         "+sdown" => format!("marked {it} as down"),

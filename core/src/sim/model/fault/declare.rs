@@ -29,7 +29,7 @@ pub(crate) struct Declared {
 ///
 /// - `at`: what it is about, a [`Place`];
 /// - `says`: what it is, in words;
-/// - `can` (if there is something to check): whether it can begin now, given the world; that its node or link is there is checked for it;
+/// - `valid` (optional): checks its arguments. What it needs of the world, such as a running process, follows from its effects;
 /// - `does`: its [`Effect`](super::effect::Effect)s, one at the least;
 /// - `line`: which of its rows writes it, with the arguments;
 /// - `tool` (if it is not the first): which of that row's tools has its icon;
@@ -45,7 +45,7 @@ macro_rules! faults {
         $kind:ident { $( $(#[$attr:meta])* $field:ident: $type:ty ),* } => {
             at: $at:expr,
             says: $says:expr,
-            $(can: $can:expr,)?
+            $(valid: $valid:expr,)?
             does: [$($effect:expr),+],
             line: $line:expr,
             $(tool: $tool:expr,)?
@@ -98,9 +98,9 @@ macro_rules! faults {
                 match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => 0 $(+ $tool)?, )* }
             }
 
-            /// What keeps it from beginning now, besides a node or a link that is not there.
-            pub(super) fn check_kind(&self, world: &World) -> Result<(), String> {
-                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => { $( asked(world, $can)?; )? } )* }
+            /// Checks its arguments.
+            pub(crate) fn check_arguments(&self) -> Result<(), String> {
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => { $( $valid?; )? } )* }
                 Ok(())
             }
         }

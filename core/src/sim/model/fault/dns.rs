@@ -3,13 +3,13 @@
 //! [`Fault`] is released and cannot grow, so a DNS fault is a fault of the link between a host and the resolver. The link's second end is
 //! `dns NAME`, or `dns *` for all names. No host has such a name, so partitions and faults of "every host" leave lookups alone.
 
-use super::{ANY_HOST, Action, Direction, Fault, Link, Scope};
+use super::{ANY_HOST, Direction, Fault, Link, Scope};
 use crate::sim::drivers::scenario::args::Args;
-use crate::sim::drivers::scenario::grammar::{Group, Kind, Part, row};
+use crate::sim::drivers::scenario::grammar::row;
 use crate::sim::drivers::scenario::parts::{FOR, fault};
 use crate::sim::drivers::scenario::tool::{Ask, Family, On, choose, tool};
-use crate::sim::drivers::scenario::{Command, Verb};
-use crate::sim::world::World;
+use crate::sim::drivers::scenario::{Command, Group, Kind, Part, Verb};
+use crate::sim::model::op::Action;
 use Part::{Arg, Opt, Word};
 
 const RESOLVER: &str = "dns ";
@@ -44,7 +44,7 @@ pub(crate) fn name_at_resolver(end: &str) -> Option<&str> {
 }
 
 /// Returns the resolver's end of a link, for a name.
-pub(super) fn resolver_for(name: &str) -> String {
+pub(crate) fn resolver_for(name: &str) -> String {
     format!("{RESOLVER}{name}")
 }
 
@@ -111,12 +111,6 @@ impl DnsFault<'_> {
             if self.name == ANY_HOST { "dns" } else { "dns-name" },
             args.opt_text("NODE", one(self.name).as_ref()),
         )
-    }
-
-    /// Checks that its hosts exist. That may be a removed node.
-    pub fn check(self, world: &World) -> Result<(), String> {
-        let mut named = [self.name, self.host].into_iter().filter(|name| *name != ANY_HOST);
-        named.try_for_each(|name| world.host_named(name).map(drop))
     }
 
     /// Returns true if it affects a lookup of `name` on `host`.

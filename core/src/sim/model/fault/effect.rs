@@ -3,17 +3,22 @@
 //! An [`Effect`] is something that a host could do to a process: nothing in the engine knows of it. Effects that last are asked for anew
 //! whenever a fault begins or ends, each adds its own to what the others say, and so they may overlap in any order.
 
-use crate::sim::machines::clock::RATE_ONE;
-use crate::sim::machines::disk::DiskTrouble;
-use crate::sim::machines::net::rules;
-use crate::sim::model::fault::{ANY_HOST, Fault, Link, Shape};
-use crate::sim::world::World;
+use super::power::Unsynced;
+use super::{ANY_HOST, Delay, EioOn, Fault, Link, Shape};
+use serde::{Deserialize, Serialize};
+use std::rc::Rc;
 use vitrine_collections::OrdSet;
-
-/// Takes a process away; it is given the node's number.
-type Ending<'a> = Box<dyn Fn(&mut World, u32) + 'a>;
 /// Adds to what is wrong with a disk.
 type OnDisk<'a> = Box<dyn Fn(&mut DiskTrouble, Begun) + 'a>;
+
+/// How a process is taken down.
+#[derive(Clone, Copy)]
+pub(crate) enum Ending<'a> {
+    Kill,
+    Terminate,
+    /// What the disk keeps of unsynced data, and a file that reached it up to an offset.
+    PowerLoss(Unsynced, Option<(&'a str, u64)>),
+}
 
 /// One thing that a fault does.
 pub(crate) enum Effect<'a> {
@@ -28,7 +33,7 @@ pub(crate) enum Effect<'a> {
     /// Says something about the disk while it lasts.
     Disk(OnDisk<'a>),
     /// Is a rule for the segments of a link while it lasts.
-    Link(Link, rules::Effect),
+    Link(Link, LinkEffect),
     /// Parts hosts while it lasts, by the shape that they had when it began.
     Parts(&'a Shape),
     /// Is a rule for lookups while it lasts.
@@ -57,10 +62,6 @@ impl Effect<'_> {
     }
 }
 
-pub(crate) fn takes_down<'a>(how: impl Fn(&mut World, u32) + 'a) -> Effect<'a> {
-    Effect::TakesDown(Box::new(how))
-}
-
 pub(crate) fn on_process<'a>(what: impl Fn(&mut ProcessTrouble) + 'a) -> Effect<'a> {
     Effect::Process(Box::new(what))
 }
@@ -73,7 +74,7 @@ pub(crate) fn on_disk<'a>(what: impl Fn(&mut DiskTrouble, Begun) + 'a) -> Effect
     Effect::Disk(Box::new(what))
 }
 
-pub(crate) fn on_link<'a>(link: &Link, what: rules::Effect) -> Effect<'a> {
+pub(crate) fn on_link<'a>(link: &Link, what: LinkEffect) -> Effect<'a> {
     Effect::Link(link.clone(), what)
 }
 
@@ -216,3 +217,57 @@ impl Fault {
         })
     }
 }
+
+/// What is wrong with a disk. The default is a disk with nothing wrong.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct DiskTrouble {
+    /// It holds no more than this many bytes, counted in whole pages of 4 KiB.
+    pub capacity_bytes: Option<u64>,
+    /// Every change fails with EROFS.
+    pub read_only: bool,
+    /// What fails with EIO.
+    pub eio: Vec<EioRule>,
+    /// FSYNC says that it has made something durable, and it has not.
+    pub fsync_lies: bool,
+    /// Renames are not made durable.
+    pub renames_lost: bool,
+    /// Nothing completes.
+    pub stalled: bool,
+    /// Everything takes this many times as long; 0 and 1 change nothing.
+    pub slow_factor: u32,
+}
+
+/// Some operations fail with EIO.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EioRule {
+    /// The number of the fault.
+    pub fault: u32,
+    /// How often it still happens, if not always.
+    pub left: Option<u32>,
+    /// Which operations.
+    pub on: EioOn,
+}
+
+/// What a rule does to a segment.
+#[derive(Clone, Debug)]
+pub(crate) enum LinkEffect {
+    Cut,
+    Hold,
+    Loss(u32),
+    Delay(Delay),
+    Bandwidth(u64),
+    Duplicate(u32),
+    Late {
+        ppm: u32,
+        by_us: u64,
+    },
+    /// The group of each host, 0 for none. With `one_way` earlier groups reach later ones.
+    Parted {
+        group: Rc<Vec<u16>>,
+        one_way: bool,
+    },
+}
+
+/// One, as a rate in millionths.
+pub(crate) const RATE_ONE: u64 = 1_000_000;

@@ -6,36 +6,31 @@
 //! To add one: write its entry, with `#[cfg(feature = "unstable")]`, and a test of what it does, run `VITRINE_BLESS=1 cargo test --test sim reference` for
 //! docs/SCENARIO.md, and draw an icon in static/index.html if none there fits.
 
-use super::check::{self, CPU_FACTOR_MAX, SLOW_FACTOR_MAX, asked};
 use super::declare::{Declared, Place, faults};
-use super::effect::{Effect, on_clock, on_disk, on_link, on_process, takes_down};
-use super::power::{KEEPING, keeping, unsynced_words, with_keeping};
+use super::effect::{Effect, EioRule, Ending, LinkEffect as Rule, on_clock, on_disk, on_link, on_process};
+use super::limits::{self, CPU_FACTOR_MAX, SLOW_FACTOR_MAX};
+use super::power::{KEEPING, Unsynced, keeping, unsynced_words, with_keeping};
 use super::shapes::{SHAPES, Shape, shape};
 use super::words::{delay_words, link_words, percent, span};
 use super::{ANY_HOST, Delay, Direction, EioOn, Link};
 use crate::sim::drivers::scenario::args::Args;
-use crate::sim::drivers::scenario::grammar::{Group as G, Kind, Part, row};
+use crate::sim::drivers::scenario::grammar::{Group as G, row};
 use crate::sim::drivers::scenario::parts::*;
 use crate::sim::drivers::scenario::tool::{
     Family, Fit, IN_FILE, KEPT, LONGER, ONE_WAY, On, WAY, WORDS, ask, choose, tool,
 };
+use crate::sim::drivers::scenario::{Kind, Part};
 use crate::sim::drivers::sweep::dice::{Die, drawn, drawn_link};
-use crate::sim::machines::disk::{EioRule, Unsynced};
-use crate::sim::machines::net::rules::Effect as Rule;
-use crate::sim::machines::trace::Life;
-use crate::sim::world::World;
+use Fault as F;
 use Part::{Arg, Opt, Word};
 use serde::{Deserialize, Serialize};
-
-use Fault as F;
 
 faults! {
     /// SIGKILL: memory is gone, the page cache stays. At its end the process is started.
     Kill { node: String } => {
         at: Place::Process(node),
         says: format!("{node} was killed"),
-        can: |world| world.with_process(node),
-        does: [takes_down(|w, i| w.end_process(i, Life::Killed))],
+        does: [Effect::TakesDown(Ending::Kill)],
         line: ("kill", with_node(node)),
         rows: [row(G::Process, "kill", &[NODE, FOR],
             "SIGKILL: the process dies immediately. The kernel still has everything it wrote to files.",
@@ -49,8 +44,7 @@ faults! {
     PowerLoss { node: String, #[serde(default)] unsynced: Unsynced } => {
         at: Place::Process(node),
         says: format!("{node} lost power; {}", unsynced_words(*unsynced)),
-        can: |world| world.with_power(node),
-        does: [takes_down(|w, i| w.lose_power(i, *unsynced, None))],
+        does: [Effect::TakesDown(Ending::PowerLoss(*unsynced, None))],
         line: ("crash", with_keeping(with_node(node), *unsynced)),
         rows: [row(G::Process, "crash", &[NODE, Opt(&[Word("keeping"), KEEPING]), FOR],
             "The host loses power: memory is lost, and so is data that was not synced to disk, except what you choose to keep.",
@@ -73,8 +67,7 @@ faults! {
     PowerLossAt { node: String, path: String, end: u64 } => {
         at: Place::Process(node),
         says: format!("{node} lost power; `{path}` reached the disk up to byte {end}"),
-        can: |world| world.with_power(node),
-        does: [takes_down(|w, i| w.lose_power(i, Unsynced::Lost, Some((path, *end))))],
+        does: [Effect::TakesDown(Ending::PowerLoss(Unsynced::Lost, Some((path, *end))))],
         line: ("crash-at", with_node(node).text("PATH", path).num("SIZE", *end)),
         // No tool: a menu knows no place in a file; the page's view of a disk does.
         rows: [row(G::Process, "crash", &[NODE, Word("keeping"), Arg("PATH", Kind::Text), Word("up"), Word("to"), Arg("SIZE", Kind::Size), FOR],
@@ -88,8 +81,7 @@ faults! {
     Shutdown { node: String } => {
         at: Place::Process(node),
         says: format!("{node} was asked to shut down"),
-        can: |world| world.with_process(node),
-        does: [takes_down(|w, i| w.terminate(i, false))],
+        does: [Effect::TakesDown(Ending::Terminate)],
         line: ("shutdown", with_node(node)),
         rows: [row(G::Process, "shutdown", &[NODE, FOR],
             "SIGTERM: Redis saves what it is configured to save, then exits.",
@@ -102,7 +94,6 @@ faults! {
     Pause { node: String } => {
         at: Place::Process(node),
         says: format!("{node} is paused"),
-        can: |world| world.with_process(node),
         does: [on_process(|process| process.stopped = true)],
         line: ("pause", with_node(node)),
         rows: [row(G::Process, "pause", &[NODE, FOR],
@@ -117,7 +108,7 @@ faults! {
     SlowCpu { node: String, factor: u32 } => {
         at: Place::Process(node),
         says: format!("{node} runs {factor} times slower"),
-        can: |_| check::times("processor", *factor, CPU_FACTOR_MAX, "to stop it, pause it"),
+        valid: limits::times("processor", *factor, CPU_FACTOR_MAX, "to stop it, pause it"),
         does: [on_process(|process| process.slow_factor = process.slow_factor.saturating_mul(*factor))],
         line: ("slow-cpu", with_node(node).num("FACTOR", *factor)),
         rows: [row(G::Process, "slow-cpu", &[NODE, TIMES, FOR],
@@ -131,7 +122,7 @@ faults! {
     Overload { node: String, factor: u32 } => {
         at: Place::Process(node),
         says: format!("{node}'s host is overloaded: CPU and disk are {factor} times slower"),
-        can: |_| check::times("host", *factor, CPU_FACTOR_MAX, "to stop the process, pause it"),
+        valid: limits::times("host", *factor, CPU_FACTOR_MAX, "to stop the process, pause it"),
         does: [
             on_process(|process| process.slow_factor = process.slow_factor.saturating_mul(*factor)),
             on_disk(|disk, _| disk.slow_factor = disk.slow_factor.max(1).saturating_mul(*factor))
@@ -148,7 +139,6 @@ faults! {
     Partition { shape: Shape } => {
         at: Place::Network,
         says: "the network is partitioned".to_string(),
-        can: |world| world.sides(shape),
         does: [Effect::Parts(shape)],
         line: match shape {
             Shape::Groups { groups } => ("partition", Args::new().groups("HOST", groups)),
@@ -228,7 +218,7 @@ faults! {
     Latency { link: Link, delay: Delay } => {
         at: Place::Link(link),
         says: format!("+{} latency {}", delay_words(*delay), link_words(link)),
-        can: |_| delay.check(),
+        valid: delay.check(),
         does: [on_link(link, Rule::Delay(*delay))],
         line: {
             let args = with_link(link);
@@ -264,7 +254,7 @@ faults! {
     Loss { link: Link, ppm: u32 } => {
         at: Place::Link(link),
         says: format!("{} packet loss {}", percent(*ppm), link_words(link)),
-        can: |_| check::share(*ppm),
+        valid: limits::share(*ppm),
         does: [on_link(link, Rule::Loss(*ppm))],
         line: ("loss", with_link(link).num("SHARE", *ppm)),
         rows: [row(G::Network, "loss", &[A, B, DIR, SHARE, FOR],
@@ -278,7 +268,7 @@ faults! {
     Bandwidth { link: Link, bytes_per_s: u64 } => {
         at: Place::Link(link),
         says: format!("{bytes_per_s} bytes per second {}", link_words(link)),
-        can: |_| check::carries(*bytes_per_s),
+        valid: limits::carries(*bytes_per_s),
         does: [on_link(link, Rule::Bandwidth(*bytes_per_s))],
         line: ("bandwidth", with_link(link).num("RATE", *bytes_per_s)),
         rows: [row(G::Network, "bandwidth", &[A, B, DIR, Arg("RATE", Kind::Rate), FOR],
@@ -293,7 +283,7 @@ faults! {
     Duplicate { link: Link, ppm: u32 } => {
         at: Place::Link(link),
         says: format!("{} packet duplication {}", percent(*ppm), link_words(link)),
-        can: |_| check::share(*ppm),
+        valid: limits::share(*ppm),
         does: [on_link(link, Rule::Duplicate(*ppm))],
         line: ("duplicate", with_link(link).num("SHARE", *ppm)),
         rows: [row(G::Network, "duplicate", &[A, B, DIR, SHARE, FOR],
@@ -308,7 +298,7 @@ faults! {
     Reorder { link: Link, ppm: u32, by_us: u64 } => {
         at: Place::Link(link),
         says: format!("{} of packets {} arrive {} late, out of order", percent(*ppm), link_words(link), span(*by_us)),
-        can: |_| check::share(*ppm).and_then(|()| check::late(*by_us)),
+        valid: limits::share(*ppm).and_then(|()| limits::late(*by_us)),
         does: [on_link(link, Rule::Late { ppm: *ppm, by_us: *by_us })],
         line: ("reorder", with_link(link).num("SHARE", *ppm).num("LATE", *by_us)),
         rows: [row(G::Network, "reorder", &[A, B, DIR, SHARE, Word("by"), Arg("LATE", Kind::Time), FOR],
@@ -322,7 +312,7 @@ faults! {
     DiskSlow { node: String, factor: u32 } => {
         at: Place::Disk(node),
         says: format!("{node}'s disk is {factor} times slower"),
-        can: |_| check::times("disk", *factor, SLOW_FACTOR_MAX, "to stop it altogether, stall it"),
+        valid: limits::times("disk", *factor, SLOW_FACTOR_MAX, "to stop it altogether, stall it"),
         does: [on_disk(|disk, _| disk.slow_factor = disk.slow_factor.max(1).saturating_mul((*factor).max(1)))],
         line: ("disk-slow", with_node(node).num("FACTOR", *factor)),
         rows: [row(G::Disk, "disk-slow", &[NODE, TIMES, FOR],
@@ -369,7 +359,7 @@ faults! {
     DiskEio { node: String, on: EioOn } => {
         at: Place::Disk(node),
         says: format!("{node}: {}", on.words()),
-        can: |_| on.check(),
+        valid: on.check(),
         does: [on_disk(|disk, begun| disk.eio.push(EioRule { fault: begun.number, left: on.count, on: on.clone() }))],
         line: ("disk-errors", with_node(node).flag("read", on.read).flag("write", on.write).flag("fsync", on.fsync)
             .opt_text("PATH", on.path.as_ref()).opt_num("COUNT", on.count)),
@@ -443,7 +433,6 @@ faults! {
     ClockJump { node: String, delta_us: i64 } => {
         at: Place::Clock(node),
         says: format!("{node}'s wall clock is {} {}", span(delta_us.unsigned_abs()), if *delta_us < 0 { "behind" } else { "ahead" }),
-        can: |world| world.can_jump(node, *delta_us),
         does: [Effect::SetsClock { by_us: *delta_us }],
         line: ("clock-jump", with_node(node).num("BY", *delta_us)),
         rows: [row(G::Clock, "clock-jump", &[NODE, Arg("BY", Kind::SignedTime), FOR],
@@ -457,7 +446,7 @@ faults! {
     ClockDrift { node: String, rate_ppm: u64 } => {
         at: Place::Clock(node),
         says: format!("{node}'s clocks run at {}× speed", *rate_ppm as f64 / 1e6),
-        can: |_| check::rate(*rate_ppm),
+        valid: limits::rate(*rate_ppm),
         does: [on_clock(|clock| clock.runs_at(*rate_ppm))],
         line: ("clock-rate", with_node(node).num("FACTOR", *rate_ppm)),
         rows: [row(G::Clock, "clock-rate", &[NODE, Arg("FACTOR", Kind::Factor), FOR],
@@ -487,7 +476,6 @@ faults! {
     TestOnly { node: String } => {
         at: Place::Process(node),
         says: format!("{node} has the test fault"),
-        can: |world| world.with_process(node),
         does: [on_process(|process| process.stopped = true)],
         line: ("x-test-fault", with_node(node)),
         rows: [row(G::Process, "x-test-fault", &[NODE, FOR],

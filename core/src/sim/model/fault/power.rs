@@ -1,8 +1,8 @@
 //! What a loss of power leaves of what was not synced, in the language and in words.
 
 use crate::sim::drivers::scenario::args::Args;
-use crate::sim::drivers::scenario::grammar::{Kind, Part};
-use crate::sim::machines::disk::Unsynced;
+use crate::sim::drivers::scenario::{Kind, Part};
+use serde::{Deserialize, Serialize};
 
 pub(super) const KEEPING: Part = Part::Arg(
     "keeping",
@@ -43,4 +43,21 @@ pub(super) fn unsynced_words(unsynced: Unsynced) -> &'static str {
         Unsynced::Subset => "some pages of the unsynced data reached the disk",
         Unsynced::Torn => "some sectors of the unsynced data reached the disk",
     }
+}
+
+/// What happens to unsynced bytes when the power goes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Unsynced {
+    /// They are gone.
+    #[default]
+    Lost,
+    /// They are all there: the device got to them in time.
+    Kept,
+    /// A random number of dirty pages from the front of each file is kept, and a random number of entries of the journal.
+    Prefix,
+    /// Any dirty page may be kept or lost: what lies between reads as zeros.
+    Subset,
+    /// Any dirty sector of 512 bytes may be kept or lost: a page can be half old and half new (a torn write).
+    Torn,
 }

@@ -4,7 +4,7 @@ use crate::sim::model::fault::declare::Place;
 use crate::sim::model::fault::{Fault, Link};
 use serde::{Deserialize, Serialize};
 
-/// A part of a world: what [`Heal`](super::Action::Heal) makes good.
+/// A part of a world: what [`Heal`](crate::sim::model::op::Action::Heal) makes good.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "scope", rename_all = "kebab-case")]
 pub enum Scope {

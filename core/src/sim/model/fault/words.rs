@@ -1,9 +1,6 @@
 //! Faults in plain English.
 
-use crate::sim::model::fault::active::Active;
-use crate::sim::model::fault::declare::Place;
-use crate::sim::model::fault::{ANY_HOST, Delay, Direction, Link, Shape};
-use crate::sim::world::World;
+use super::{ANY_HOST, Delay, Direction, Link};
 
 /// A span of virtual time as people say it.
 pub(super) fn span(us: u64) -> String {
@@ -34,43 +31,5 @@ pub(super) fn delay_words(delay: Delay) -> String {
         Delay::Uniform { min_us, max_us } => format!("{} to {}", span(min_us), span(max_us)),
         Delay::Normal { mean_us, sd_us } => format!("{} ± {}", span(mean_us), span(sd_us)),
         Delay::Pareto { least_us, .. } => format!("{} or more of long-tail", span(least_us)),
-    }
-}
-
-impl World {
-    /// What an active fault is, in words; of a partition, who is on which side.
-    pub(crate) fn fault_text(&self, active: &Active) -> String {
-        let name = |&host: &u32| self.net.hosts[host as usize].name.as_str();
-        let side = |group: &Vec<u32>| group.iter().map(name).collect::<Vec<_>>().join(" ");
-        let sides: Vec<String> = active.groups.iter().map(side).collect();
-        match active.fault.parts() {
-            None => active.fault.words(),
-            Some(Shape::OneWay { .. }) => format!("One-way partition: {}", sides.join(" → ")),
-            Some(_) => format!("Network partition: {}", sides.join(" | ")),
-        }
-    }
-
-    /// How it is undone, in words.
-    pub(crate) fn fault_undo(&self, active: &Active) -> String {
-        let (number, fault) = (active.number, &active.fault);
-        let node = fault.node().unwrap_or_default();
-        if fault.takes_down() {
-            return format!("Start {node}, or end fault {number}.");
-        }
-        if fault.stops() {
-            return format!("Resume {node}, or end fault {number}.");
-        }
-        if fault.sets_clock() {
-            return format!("End fault {number} to correct {node}'s wall clock.");
-        }
-        match fault.place() {
-            Place::Link(_) if fault.as_dns().is_some() => format!("End fault {number}, or heal DNS."),
-            Place::Network => format!("End fault {number}, or heal the network."),
-            Place::Link(link) => format!("End fault {number}, or heal the link {} – {}.", link.a, link.b),
-            Place::Clock(_) => {
-                format!("End fault {number}, or heal {node}'s clocks. Lost time is not made up.")
-            }
-            Place::Process(_) | Place::Disk(_) => format!("End fault {number}, or heal {node}."),
-        }
     }
 }

@@ -4,13 +4,8 @@ mod generated;
 
 pub use generated::{GENERATED_LEN_MAX, Generated, KeyClass, KeyKind};
 
-use crate::sim::compat::setup::{CONF_PATH, Setup};
-use crate::sim::machines::disk::Disk;
-use crate::sim::observers::ledger::End;
-use crate::sim::world::{IMAGE_LEN_MAX, World};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
-use std::rc::Rc;
 use std::sync::Arc;
 
 /// The longest path of a file, in bytes.
@@ -111,82 +106,5 @@ pub(crate) fn check_path(path: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// What a world began with.
-pub(crate) struct Origin {
-    pub setup: Rc<Setup>,
-    /// The disks of the nodes that began with files, by the nodes' numbers. They share their pages with the disks in use.
-    pub disks: Vec<(usize, Disk)>,
-}
-
-/// A file that a world began with.
-pub struct FirstFile<'a> {
-    /// The name of its node.
-    pub node: &'a str,
-    /// Its path on that node's disk.
-    pub path: String,
-    /// Its length in bytes.
-    pub len: u64,
-    disk: &'a Disk,
-}
-
-impl FirstFile<'_> {
-    /// Its bytes.
-    pub fn read(&self) -> Vec<u8> {
-        self.disk.read_file(&self.path).unwrap_or_default()
-    }
-}
-
-impl World {
-    /// The setup that the world began with: without the nodes that were added since, and with those that were removed.
-    pub fn first_setup(&self) -> &Setup {
-        &self.origin.setup
-    }
-
-    /// The files that the world began with and that its first setup does not give.
-    pub fn first_files(&self) -> Vec<FirstFile<'_>> {
-        let setup = self.first_setup();
-        let mut all = Vec::new();
-        for (index, disk) in &self.origin.disks {
-            let node = &setup.nodes[*index];
-            let is_of_setup = |path: &str| {
-                path == CONF_PATH && disk.read_file(path).is_some_and(|it| it == node.conf.as_bytes())
-            };
-            let files = disk.shares().into_iter().filter(|file| !is_of_setup(&file.path));
-            all.extend(files.map(|file| FirstFile {
-                node: &node.name,
-                path: file.path,
-                len: file.len,
-                disk,
-            }));
-        }
-        all
-    }
-
-    /// Puts a file on a node's disk, durable at once.
-    pub(crate) fn upload(&mut self, index: u32, path: &str, body: &FileBody) {
-        let bytes = body.bytes(self.clocks_of(index).wall_us);
-        self.change_disk(index, End::Uploaded { path: path.to_owned() }, |disk, _| {
-            disk.preload(path, &bytes)
-        });
-    }
-
-    /// Whether a node has a file or a folder that can be deleted.
-    pub(crate) fn check_deletion(&self, name: &str, path: &str) -> Result<u32, String> {
-        let index = self.node_named(name)?;
-        let paths = self.procs[index as usize].disk.paths_at(path);
-        if paths.is_empty() {
-            return Err(format!("{name} has no file {path}"));
-        }
-        if paths.iter().any(|path| **path == *CONF_PATH) {
-            return Err(format!("{name} needs its redis.conf; use `write-conf` to change it"));
-        }
-        Ok(index)
-    }
-
-    /// Deletes a file, or the files of a folder, for good.
-    pub(crate) fn delete_file(&mut self, index: u32, path: &str) {
-        // No unfinished rename brings it back.
-        self.sync_disk(index);
-        self.change_disk(index, End::Deleted { path: path.to_owned() }, |disk, _| disk.delete(path));
-    }
-}
+/// How many bytes of a file's own image [`World::restore`] takes for one node.
+pub const IMAGE_LEN_MAX: usize = 1 << 30;

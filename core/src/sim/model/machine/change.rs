@@ -1,12 +1,11 @@
 //! A change to a machine: what a line `size`, `host` or `supervise` says, and how a world executes it.
 
 use super::{Machine, MachinePart, words};
-use crate::sim::compat::marks::{Mark, MarkChange};
+use crate::sim::compat::marks::Mark;
 use crate::sim::drivers::scenario::args::Args;
 use crate::sim::drivers::scenario::{read_words, show_words};
-use crate::sim::model::fault::Action;
-use crate::sim::processes::program::ProgramKind;
-use crate::sim::world::World;
+use crate::sim::model::op::Action;
+use crate::sim::model::program::ProgramKind;
 use std::fmt;
 
 /// The node of a change that is for `all`: every server, and with `supervise` every Sentinel too.
@@ -108,56 +107,5 @@ impl Action {
         let (Mark::Machine(part), Ok(words)) = Mark::in_line(conf)? else { return None };
         let change = MachineChange::parse(part, words).ok()?;
         (change.comment() == *conf).then_some((node, change))
-    }
-}
-
-impl World {
-    /// Returns the nodes that a change is for, each with its new machine.
-    pub(crate) fn plan_machines(
-        &self,
-        node: &str,
-        change: &MachineChange,
-    ) -> Result<Vec<(u32, Machine)>, String> {
-        let named = if node == ALL_NODES { None } else { Some(self.node_named(node)?) };
-        self.present()
-            .filter(|(index, process)| named.map_or(change.is_for(process.kind), |named| named == *index))
-            .map(|(index, process)| {
-                Ok((index, change.apply_to(&process.name, process.kind, process.machine)?))
-            })
-            .collect()
-    }
-
-    /// Executes a change that was checked.
-    pub(crate) fn change_machines(&mut self, node: &str, change: &MachineChange) {
-        for (index, machine) in self.plan_machines(node, change).unwrap_or_default() {
-            self.set_machine(index, machine);
-        }
-    }
-
-    /// Gives a node the parts of a machine that these comments name.
-    pub(crate) fn take_machine_from(&mut self, index: u32, marks: &str) {
-        let before = self.procs[index as usize].machine;
-        let mut machine = before;
-        if MachinePart::ALL.iter().all(|&part| machine.read(part, marks).is_ok()) && machine != before {
-            self.set_machine(index, machine);
-        }
-    }
-
-    /// Gives a node another machine, and writes its comments.
-    pub(crate) fn set_machine(&mut self, index: u32, machine: Machine) {
-        let process = &mut self.procs[index as usize];
-        let before = std::mem::replace(&mut process.machine, machine);
-        process.keep_marks(MarkChange::Incidental);
-        self.collect_changes(index);
-        self.machine_changed(index, &before);
-    }
-
-    /// Called after anything that may have changed a node's machine during a run: a line, a written configuration, `add-node`.
-    pub(crate) fn machine_changed(&mut self, index: u32, before: &Machine) {
-        self.supervisor_changed(index, before.supervisor);
-        if self.procs[index as usize].machine.host != before.host {
-            self.tell_of_kernel(index, false);
-        }
-        self.size_changed(index, before.size);
     }
 }

@@ -3,14 +3,13 @@
 //! Each part is a comment in the node's configuration that its host remembers, like its version (`sim::marks`). So every stored format, link
 //! and export carries it.
 
-mod change;
+pub(crate) mod change;
 pub(crate) mod words;
 
 pub use change::{ALL_NODES, MachineChange};
 
 use crate::sim::compat::marks::Mark;
 use crate::sim::compat::setup::NodeSetup;
-use crate::sim::world::World;
 use serde::{Deserialize, Serialize};
 
 /// The largest declared size or amount of memory, in bytes.
@@ -232,12 +231,5 @@ impl NodeSetup {
     /// Makes it start on this machine. The default machine leaves no comment in its configuration.
     pub fn set_machine(&mut self, machine: &Machine) {
         self.conf = machine.mark(&self.conf);
-    }
-}
-
-impl World {
-    /// The machine of a server or a Sentinel at this instant.
-    pub fn machine_of(&self, node: &str) -> Option<Machine> {
-        Some(self.procs[self.node_index(node)? as usize].machine)
     }
 }

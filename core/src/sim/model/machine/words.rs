@@ -6,8 +6,8 @@ use super::{
 };
 use crate::persist::ballast::TOKEN_BYTES_MAX;
 use crate::sim::drivers::scenario::args::Args;
-use crate::sim::drivers::scenario::grammar::{Kind, Part};
 use crate::sim::drivers::scenario::parts::COUNT;
+use crate::sim::drivers::scenario::{Kind, Part};
 use Part::{Arg, Opt, Word};
 
 /// The word that removes a part.

@@ -1,7 +1,7 @@
 //! A call and its attempts.
 
-use super::command::Command;
-use crate::host::NetError;
+use crate::sim::clients::command::Command;
+use crate::sim::clients::signs::Outcome;
 use crate::sim::machines::queue::ConnRef;
 use crate::sim::observers::ledger::{Missed, WriteRef};
 use serde::{Deserialize, Serialize};
@@ -9,63 +9,6 @@ use smallvec::SmallVec;
 
 /// How many attempts of a call are kept: the first ones and the last.
 const ATTEMPTS_MAX: usize = 64;
-
-/// How an attempt, or a wait before one, came to its end.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Outcome {
-    /// It has not ended.
-    Pending,
-    /// The wait is over, and the call goes on.
-    Passed,
-    /// A reply that is no error, in short.
-    Answered(String),
-    /// MOVED: the slot belongs to this node. In a [`Step`](super::Step) it is a name, if a node has the address.
-    Moved(String),
-    /// ASK: this node has the key, and the slot is on its way there.
-    Asked(String),
-    /// Any other error reply.
-    Refused(String),
-    /// Nobody listens on the port.
-    NoListener,
-    /// The other end has closed or reset the connection.
-    Closed,
-    /// The kernel has found no way to the host.
-    Unreachable,
-    /// The client has closed the connection, as it does after a time-out.
-    GivenUp,
-}
-
-impl Outcome {
-    /// What an error reply means.
-    pub(crate) fn of_error(error: &[u8]) -> Outcome {
-        let text = super::command::shortened(&String::from_utf8_lossy(error));
-        match text.split(' ').collect::<Vec<_>>()[..] {
-            ["MOVED", _, address] => Outcome::Moved(address.to_owned()),
-            ["ASK", _, address] => Outcome::Asked(address.to_owned()),
-            _ => Outcome::Refused(text),
-        }
-    }
-
-    /// What the end of a connection means. Without an error, the client has closed it.
-    pub(crate) fn of_close(error: Option<NetError>) -> Outcome {
-        match error {
-            None => Outcome::GivenUp,
-            Some(NetError::Refused) => Outcome::NoListener,
-            Some(NetError::Eof | NetError::Reset) => Outcome::Closed,
-            Some(NetError::TimedOut | NetError::Unreachable) => Outcome::Unreachable,
-        }
-    }
-
-    /// Whether the node has named another one.
-    pub fn redirects(&self) -> bool {
-        matches!(self, Outcome::Moved(_) | Outcome::Asked(_))
-    }
-
-    /// Whether it is a reply of a node.
-    pub fn is_reply(&self) -> bool {
-        self.redirects() || matches!(self, Outcome::Answered(_) | Outcome::Refused(_))
-    }
-}
 
 /// One time that a call was given to a connection.
 #[derive(Clone, Debug)]

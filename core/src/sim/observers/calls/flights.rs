@@ -3,8 +3,9 @@
 //! A node counts the commands of each connection, and says with each change which of them made it. So a write is found also when its
 //! reply never arrives, or when the client has long closed the connection.
 
-use super::call::{Attempt, Outcome};
+use super::call::Attempt;
 use super::{Calls, Desk};
+use crate::sim::clients::signs::Outcome;
 use crate::sim::machines::queue::ConnRef;
 use crate::sim::observers::ledger::{Ledger, Missed, WriteRef};
 use std::ops::RangeInclusive;

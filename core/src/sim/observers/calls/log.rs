@@ -1,8 +1,9 @@
 //! The calls of one client, and their counts.
 
-use super::call::{Attempt, Call, Ending, Outcome};
-use super::command::{Command, shortened};
+use super::call::{Attempt, Call, Ending};
 use super::report::Tally;
+use crate::sim::clients::command::{Command, shortened};
+use crate::sim::clients::signs::{Outcome, SLOW_US};
 use crate::sim::observers::ledger::{Missed, WriteRef};
 use crate::sim::support::chunks::Chunks;
 use smallvec::SmallVec;
@@ -23,8 +24,6 @@ const OPEN_MAX: usize = CALLS_MAX + OLDER_MAX;
 const SLOTS_MAX: usize = 256;
 /// How many failed writes are kept to recognise a retry by the code.
 const FAILED_MAX: usize = 256;
-/// A call that is held up for so long is in trouble, in microseconds.
-pub const SLOW_US: u64 = 100_000;
 /// What a call takes beside its own size, about, in bytes.
 const TEXTS_LEN: usize = 120;
 

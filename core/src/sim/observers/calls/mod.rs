@@ -16,111 +16,28 @@
 //! | `report.rs`, `steps.rs` | what a world says about calls |
 
 mod call;
-mod command;
 mod flights;
 mod log;
 mod report;
 mod steps;
 mod wire;
 
-pub use call::{Call, Ending, Outcome, Stale};
-pub use log::{CALLS_MAX, OLDER_MAX, SLOW_US};
+pub use call::{Call, Ending, Stale};
+pub use log::{CALLS_MAX, OLDER_MAX};
 pub use report::{Caller, CallerKind, Report, Tally};
 pub use steps::{Step, Waits};
 
-pub(crate) use command::text_of;
-
-use crate::host::NetError;
-use crate::sim::machines::net::{Net, Notice};
-use crate::sim::machines::queue::ConnRef;
+use crate::sim::clients::client::Clients;
+use crate::sim::clients::signs::Sign;
+use crate::sim::machines::net::Net;
 use crate::sim::observers::ledger::Ledger;
-use crate::sim::world::World;
+use crate::sim::observers::watch::Watch;
+use crate::sim::processes::hosts::Hosts;
 use flights::Flights;
 use log::Log;
-use std::ops::RangeInclusive;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use wire::Wire;
-
-/// What a client tells about its calls and connections.
-#[derive(Clone, Debug)]
-pub(crate) enum Sign {
-    /// Its program starts anew, and so do the counts.
-    Anew,
-    /// A call is made. The client names it by `id` until it has ended. `line` is 0 without code.
-    Began {
-        id: u64,
-        line: u32,
-        args: Vec<Vec<u8>>,
-        at_us: u64,
-    },
-    /// The next command with the words of this call is this call.
-    Leaves {
-        id: u64,
-    },
-    /// The caller has its result, or an error.
-    Ended {
-        id: u64,
-        result: Result<String, String>,
-    },
-    /// The program is over. Nobody waits for its calls any more.
-    Over,
-    /// It begins to connect.
-    Opened {
-        conn: ConnRef,
-        host: String,
-        port: u16,
-    },
-    Connected {
-        conn: ConnRef,
-    },
-    Sent {
-        conn: ConnRef,
-        bytes: Vec<u8>,
-    },
-    Received {
-        conn: ConnRef,
-        bytes: Vec<u8>,
-    },
-    /// A connection has ended: with an error, or else because the client closed it.
-    Closed {
-        conn: ConnRef,
-        error: Option<NetError>,
-    },
-    /// A workload tries a call. `requests` are the numbers of its commands on the connection, from 1.
-    Tried {
-        id: u64,
-        at_us: u64,
-        host: Rc<str>,
-        port: u16,
-        conn: ConnRef,
-        up: bool,
-        requests: RangeInclusive<u64>,
-    },
-    /// The connection for that attempt has come up.
-    Left {
-        id: u64,
-    },
-    /// That attempt has ended.
-    Came {
-        id: u64,
-        outcome: Outcome,
-    },
-    /// So many operations of a workload are not told.
-    Skipped(u64),
-}
-
-impl Sign {
-    /// What the network has said about a connection.
-    pub fn of(conn: ConnRef, notice: &Notice) -> Option<Sign> {
-        match notice {
-            Notice::Connected { .. } => Some(Sign::Connected { conn }),
-            Notice::Data(bytes) => Some(Sign::Received { conn, bytes: bytes.clone() }),
-            Notice::Closed(error) => Some(Sign::Closed { conn, error: Some(*error) }),
-            Notice::Accepted { .. } | Notice::Sent(_) => None,
-        }
-    }
-}
 
 /// The calls of all clients. Checkpoints share them, client by client.
 #[derive(Clone, Default)]
@@ -204,27 +121,22 @@ impl Calls {
     }
 }
 
-impl World {
-    /// Takes in the signs that a client has left in its turn.
-    #[inline]
-    pub(crate) fn read_signs(&mut self, client: u32) {
-        if self.clients.get(client as usize).is_some_and(|client| !client.link.signs.is_empty()) {
-            let link = &mut self.clients[client as usize].link;
-            let (caller, signs) = (link.caller, std::mem::take(&mut link.signs));
-            self.take_signs(caller, signs);
-        }
-    }
-
+impl Watch {
     /// Takes in signs of a client at once.
-    pub(crate) fn take_signs(&mut self, client: u32, signs: impl IntoIterator<Item = Sign>) {
-        let Some(ledger) = self.watch.ledger.as_deref() else { return };
-        let Calls { clients, flights } = &mut self.watch.calls;
-        let now_us = self.s.now_us;
-        let (log, wire) = Rc::make_mut(
-            clients.entry(client).or_insert_with(|| Rc::new((Log::new(now_us), Wire::default()))),
-        );
-        let is_external = self.clients[client as usize].is_application();
-        let mut desk = Desk { client, now_us, log, flights, ledger, net: &self.net, is_external };
+    pub fn take_signs(
+        &mut self,
+        hosts: &Hosts,
+        clients: &Clients,
+        client: u32,
+        signs: impl IntoIterator<Item = Sign>,
+    ) {
+        let Some(ledger) = self.ledger.as_deref() else { return };
+        let Calls { clients: logs, flights } = &mut self.calls;
+        let now_us = hosts.s.now_us;
+        let (log, wire) =
+            Rc::make_mut(logs.entry(client).or_insert_with(|| Rc::new((Log::new(now_us), Wire::default()))));
+        let is_external = clients.all[client as usize].is_application();
+        let mut desk = Desk { client, now_us, log, flights, ledger, net: &hosts.net, is_external };
         for sign in signs {
             desk.take(wire, sign);
         }

@@ -3,9 +3,10 @@
 use super::call::{Call, Stale};
 use super::log::Log;
 use super::wire::Wire;
-use crate::sim::clients::client::Kind;
+use crate::sim::clients::client::{Clients, Kind};
 use crate::sim::observers::ledger::{Cause, Risk, Status, Verdicts, WriteRef};
-use crate::sim::world::World;
+use crate::sim::observers::watch::Watch;
+use crate::sim::processes::hosts::Hosts;
 use serde::{Deserialize, Serialize};
 use vitrine_collections::OrdSet;
 
@@ -76,7 +77,8 @@ impl Tally {
 
 /// The calls of one client at one instant, with the verdicts of the ledger.
 pub struct Report<'a> {
-    pub(super) world: &'a World,
+    pub(super) hosts: &'a Hosts,
+    clients: &'a Clients,
     pub(super) wire: &'a Wire,
     log: &'a Log,
     client: u32,
@@ -86,29 +88,27 @@ pub struct Report<'a> {
     twice: OrdSet<u64>,
 }
 
-impl World {
-    /// The clients whose calls are followed, in the order of their numbers. There are none without a ledger.
-    pub fn callers(&self) -> Vec<Caller> {
+impl Watch {
+    pub fn callers(&self, hosts: &Hosts, clients: &Clients) -> Vec<Caller> {
         let caller = |(&client, log): (&u32, &Log)| {
-            let entry = self.clients.get(client as usize)?;
+            let entry = clients.all.get(client as usize)?;
             let kind = match entry.kind {
                 Kind::Terminal(_) if log.tally.calls == 0 => return None,
                 Kind::Terminal(_) => CallerKind::Terminal,
                 Kind::Load(_) => CallerKind::Workload,
                 _ => CallerKind::Code,
             };
-            let name = self.net.hosts[entry.link.host as usize].name.clone();
+            let name = hosts.net.hosts[entry.link.host as usize].name.clone();
             let own = if let Kind::Terminal(terminal) = &entry.kind { terminal.own() } else { None };
-            let node = own.map(|place| self.name_at_place(place));
+            let node = own.map(|place| hosts.name_at_place(place));
             Some(Caller { client, name, kind, node, started_us: log.started_us })
         };
-        self.watch.calls.clients.iter().map(|(client, own)| (client, &own.0)).filter_map(caller).collect()
+        self.calls.clients.iter().map(|(client, own)| (client, &own.0)).filter_map(caller).collect()
     }
 
-    /// The calls of one of [`World::callers`]. Never changes the run.
-    pub fn calls(&self, client: u32) -> Option<Report<'_>> {
-        let (log, wire) = &**self.watch.calls.clients.get(&client)?;
-        let verdicts = self.verdicts()?;
+    pub fn calls<'a>(&'a self, hosts: &'a Hosts, clients: &'a Clients, client: u32) -> Option<Report<'a>> {
+        let (log, wire) = &**self.calls.clients.get(&client)?;
+        let verdicts = self.verdicts(hosts)?;
         let mut lost = OrdSet::new();
         for (first_us, last_us) in verdicts.times_of_losses() {
             let first = log.writes.partition_point(|(write, ..)| write.at_us < first_us);
@@ -128,7 +128,7 @@ impl World {
         };
         let twice =
             log.repeated.iter().copied().filter(|&number| log.get(number).is_some_and(is_twice)).collect();
-        Some(Report { world: self, wire, log, client, verdicts, lost, twice })
+        Some(Report { hosts, clients, wire, log, client, verdicts, lost, twice })
     }
 }
 
@@ -141,13 +141,13 @@ impl<'a> Report<'a> {
             skipped: self.log.skipped,
             ..self.log.tally.clone()
         };
-        self.log.open().for_each(|call| tally.note_time(call.held_us(self.world.now_us())));
+        self.log.open().for_each(|call| tally.note_time(call.held_us(self.hosts.s.now_us)));
         tally
     }
 
     /// When the lost writes of a workload were carried out that no call shows as lost, in virtual microseconds.
     pub fn lost_beside(&self) -> Vec<u64> {
-        if !matches!(self.world.clients[self.client as usize].kind, Kind::Load(_)) {
+        if !matches!(self.clients.all[self.client as usize].kind, Kind::Load(_)) {
             return Vec::new();
         }
         let is_followed = |write: &WriteRef| {
@@ -197,7 +197,7 @@ impl<'a> Report<'a> {
     /// What a read has missed, if it is stale.
     pub fn stale(&self, call: &Call) -> Option<Stale> {
         let (missed, last) = (call.missed.as_deref()?, call.attempts.last()?);
-        let name = |node: u32| Some(self.world.procs.get(node as usize)?.name.clone());
+        let name = |node: u32| Some(self.hosts.procs.get(node as usize)?.name.clone());
         let entry = self.log.place_of_write(missed.newest).and_then(|at| self.log.writes.get(at));
         Some(Stale {
             read_on: name(last.node?)?,

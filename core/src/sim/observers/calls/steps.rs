@@ -3,9 +3,10 @@
 //! A library does not say why it holds a call back. So a pause counts as a wait for a connection while the client tries to make one that the
 //! call can need. The rest of it is time in the library's queue.
 
-use super::call::{Attempt, Call, Outcome};
+use super::call::{Attempt, Call};
 use super::report::Report;
 use super::wire::Dial;
+use crate::sim::clients::signs::Outcome;
 use serde::{Deserialize, Serialize};
 
 /// How many attempts to connect are told of one pause. The rest of it counts as time in the queue.
@@ -43,7 +44,7 @@ pub struct Step {
 
 impl Report<'_> {
     fn name(&self, node: Option<u32>, otherwise: &str) -> String {
-        node.and_then(|node| self.world.net.hosts.get(node as usize))
+        node.and_then(|node| self.hosts.net.hosts.get(node as usize))
             .map_or(otherwise, |host| &host.name)
             .to_owned()
     }
@@ -52,13 +53,13 @@ impl Report<'_> {
     fn target(&self, attempt: &Attempt) -> Option<u32> {
         let (Outcome::Moved(address) | Outcome::Asked(address)) = &attempt.outcome else { return None };
         let (host, port) = address.rsplit_once(':')?;
-        let own = attempt.node.and_then(|node| self.world.net.hosts.get(node as usize));
-        self.world.net.reach(if host.is_empty() { &own?.ip } else { host }, port.parse().ok()?)
+        let own = attempt.node.and_then(|node| self.hosts.net.hosts.get(node as usize));
+        self.hosts.net.reach(if host.is_empty() { &own?.ip } else { host }, port.parse().ok()?)
     }
 
     /// All steps of a call, in order.
     pub fn steps(&self, call: &Call) -> Vec<Step> {
-        let now_us = self.world.now_us();
+        let now_us = self.hosts.s.now_us;
         let (mut steps, mut at_us, mut likely) = (Vec::new(), call.began_us, call.likely_node);
         for (index, attempt) in call.attempts.iter().enumerate() {
             if call.attempts_left_out == 0 || index + 1 < call.attempts.len() {
@@ -85,7 +86,7 @@ impl Report<'_> {
         };
         let whole = Step {
             from_us: attempt.began_us,
-            to_us: attempt.ended_us.unwrap_or(self.world.now_us()),
+            to_us: attempt.ended_us.unwrap_or(self.hosts.s.now_us),
             waits: Waits::Connection,
             node: self.name(attempt.node, "an unknown host"),
             outcome,

@@ -5,11 +5,12 @@
 //! come unasked, SUBSCRIBE has a reply for each channel, and the commands of a transaction are answered by EXEC.
 
 use super::Desk;
-use super::call::{Attempt, Outcome};
-use super::command::{Command, likeness, text_of};
+use super::call::Attempt;
 use super::log::{CALLS_MAX, Log};
 use crate::host::NetError;
 use crate::resp::{Decoder, Value, split_requests};
+use crate::sim::clients::command::{Command, likeness, text_of};
+use crate::sim::clients::signs::Outcome;
 use crate::sim::machines::queue::ConnRef;
 use crate::sim::support::chunks::Chunks;
 use crate::store::num::parse_i64;
@@ -179,7 +180,7 @@ impl Wire {
     pub fn open(&mut self, desk: &Desk<'_>, conn: ConnRef, host: &str, port: u16) {
         let dial = Dial {
             node: desk.net.reach(host, port),
-            address: super::command::shortened(&format!("{host}:{port}")),
+            address: crate::sim::clients::command::shortened(&format!("{host}:{port}")),
             began_us: desk.now_us,
             up_us: None,
             ended_us: None,

@@ -1,10 +1,9 @@
 //! Whether a cluster that nothing is wrong with becomes whole, in time.
 
 use crate::node::Node;
-use crate::sim::machines::trace::Life;
+use crate::sim::model::observation::Life;
 use crate::sim::processes::named_masters::disagreement;
 use crate::sim::processes::process::Process;
-use crate::sim::world::World;
 use crate::store::slot::SLOTS;
 
 /// How often the watchdog looks, in virtual microseconds.
@@ -46,23 +45,12 @@ fn trouble_of(process: &Process, node: Option<&Node>) -> Option<String> {
     None
 }
 
-/// What keeps a world from being whole; `None` if nothing does.
-pub fn trouble(world: &World) -> Option<String> {
-    first_trouble(&world.procs, |index| world.procs[index as usize].node())
-}
-
-fn first_trouble<'a>(procs: &[Process], node: impl Fn(u32) -> Option<&'a Node>) -> Option<String> {
+pub(crate) fn first_trouble<'a>(procs: &[Process], node: impl Fn(u32) -> Option<&'a Node>) -> Option<String> {
     let own = (0..).zip(procs).find_map(|(index, process)| trouble_of(process, node(index)));
     own.or_else(|| disagreement(procs, node))
 }
 
-/// Until when a process is held up by what it began under a fault, if one is: a turn is computed at its beginning, so one that began on
-/// a slow processor takes as long as it was going to, though the processor is slow no more.
-pub fn held_up_until_us(world: &World) -> Option<u64> {
-    world.procs.iter().filter_map(|process| held_up(process, world.now_us())).max()
-}
-
-fn held_up(process: &Process, now_us: u64) -> Option<u64> {
+pub(crate) fn held_up(process: &Process, now_us: u64) -> Option<u64> {
     Some(process.busy_until_us).filter(|&until_us| until_us > now_us + LONG_TURN_US)
 }
 

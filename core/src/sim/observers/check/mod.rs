@@ -40,11 +40,11 @@
 //! 7.0.15) and the replica comes back as a master that keeps its old master's slots as being imported. Who arms that rule must know. What clients saw is judged by [`linear`], from their history.
 
 pub mod linear;
-mod liveness;
+pub(crate) mod liveness;
 pub(crate) mod reload;
 mod sentinels;
 
-pub use liveness::{held_up_until_us, trouble, whole_within_us};
+pub use liveness::whole_within_us;
 
 use crate::config::AppendFsync;
 use crate::event::{Event, Executed};
@@ -54,8 +54,8 @@ use crate::persist::aof::AofState;
 use crate::sentinel::view::Place;
 use crate::sim::machines::disk::{Completion, Disk};
 use crate::sim::machines::trace::{BusKind, has_light_header};
+use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::process::Process;
-use crate::sim::processes::program::ProgramKind;
 use crate::store::digest::dataset_digest;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;

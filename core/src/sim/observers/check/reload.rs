@@ -4,7 +4,8 @@ use crate::event::Event;
 use crate::host::{Input, Now, Output};
 use crate::node::{Node, NodeOptions};
 use crate::rng::Rng;
-use crate::sim::machines::disk::{Disk, DiskTrouble};
+use crate::sim::machines::disk::Disk;
+use crate::sim::model::fault::effect::DiskTrouble;
 
 /// How many outputs a node makes at the most until it has loaded.
 const OUTPUTS_MAX: usize = 10_000_000;

@@ -3,13 +3,13 @@
 //! The owner's data is traced back, from replica to master and through restarts, to where it parted from the data that had the write. A cause
 //! only names nodes on that way, and only what was seen to happen to them.
 
-use crate::sim::machines::disk::Unsynced;
-use crate::sim::machines::trace::Life;
-use crate::sim::observers::ledger::Ledger;
-use crate::sim::observers::ledger::moves::Route;
-use crate::sim::observers::ledger::past::{End, Ended, Happened, Reads, Refusal, What};
-use crate::sim::processes::process::Process;
-use crate::sim::processes::program::ProgramKind;
+use super::Ledger;
+use super::moves::Route;
+use super::past::{Ended, Happened, Reads, Refusal, What};
+use crate::sim::model::fault::Unsynced;
+use crate::sim::model::observation::Life;
+use crate::sim::model::program::ProgramKind;
+use crate::sim::processes::process::{End, Process};
 use serde::{Deserialize, Serialize};
 use vitrine_collections::OrdMap;
 

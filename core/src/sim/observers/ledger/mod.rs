@@ -35,7 +35,6 @@ pub use cause::{Cause, CauseKind};
 pub use fold::UNFOLDED_US;
 pub use lines::WRITES_MAX;
 pub use past::ENDS_MAX;
-pub(crate) use past::End;
 pub use report::{Entry, Holds, Loss, Ribbon, Risk, Status, Summary, WriteView};
 pub use search::Searched;
 pub(crate) use single::{Missed, Verdicts, WriteRef};

@@ -2,47 +2,13 @@
 
 use super::holding::{Holding, Pos};
 use crate::host::DiskError;
-use crate::sim::machines::disk::Unsynced;
-use crate::sim::machines::trace::Life;
+use crate::sim::processes::process::End;
 use crate::sim::support::chunks::Chunks;
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
 
 /// How many ends of datasets, promotions and synchronisations are remembered, to name causes.
 pub const ENDS_MAX: usize = 16_384;
-
-/// How a dataset came to hold less than before.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum End {
-    /// Its process ended; what ended it, if [`Life`] does not say that.
-    Process(Life, Option<&'static str>),
-    /// It gave way to the snapshot of this master.
-    Resync(Option<u32>),
-    /// DEBUG RELOAD replaced it.
-    Reload,
-    /// CLUSTER RESET emptied it.
-    Reset,
-    /// Its node deleted the keys of a slot that another had taken.
-    SlotLost,
-    /// Its host lost power; what the disk kept of the unsynced bytes.
-    Power(Unsynced),
-    /// Somebody emptied the disk.
-    Wiped,
-    /// Somebody copied a file of a node onto the disk.
-    Copied { node: u32, path: String, to_path: String },
-    /// Somebody put a file from outside onto the disk.
-    Uploaded { path: String },
-    /// Somebody deleted a file or a folder.
-    Deleted { path: String },
-    /// Its machine was taken away.
-    Removed,
-    /// Bits flipped on the disk.
-    Flipped,
-    /// Somebody wrote a redis.conf that reads other files.
-    Conf,
-    /// Another version was installed, which reads the files differently.
-    Installed(crate::version::Version),
-}
 
 impl End {
     /// Whether it happens to files, and not to a memory.

@@ -6,7 +6,9 @@ use super::cause::Cause;
 use super::holding::LineId;
 use super::lines::{Block, Detail, Write};
 use super::survey::Survey;
-use crate::sim::world::World;
+use crate::sim::clients::client::Clients;
+use crate::sim::observers::watch::Watch;
+use crate::sim::processes::hosts::Hosts;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -169,115 +171,21 @@ impl Survey<'_> {
     }
 }
 
-impl World {
-    pub(super) fn survey(&self) -> Option<Survey<'_>> {
-        Some(Survey::new(self.ledger()?, &self.procs))
+impl Watch {
+    pub(super) fn survey<'a>(&'a self, hosts: &'a Hosts) -> Option<Survey<'a>> {
+        Some(Survey::new(self.ledger()?, &hosts.procs))
     }
 
-    fn write_view(&self, survey: &Survey<'_>, line: LineId, (write, detail): (&Write, &Detail)) -> WriteView {
-        let client = self.clients.get(detail.client as usize);
-        let host = client.and_then(|client| self.net.hosts.get(client.link.host as usize));
-        WriteView {
-            client: host.map(|host| host.name.clone()).unwrap_or_default(),
-            command: detail.command.to_string(),
-            commands: detail.commands,
-            key: detail.key.to_vec(),
-            at_us: write.at_us,
-            node: survey.name(survey.ledger.lines.all[line].node),
-            offset: detail.offset,
-            acknowledged: write.count > 0,
-        }
+    pub fn ledger_summary(&self, hosts: &Hosts, clients: &Clients) -> Option<Summary> {
+        Some(summarize(hosts, clients, &self.survey(hosts)?, LISTED_MAX))
     }
 
-    /// Where all writes are now; `None` without a ledger.
-    pub fn ledger_summary(&self) -> Option<Summary> {
-        Some(self.summarize(&self.survey()?, LISTED_MAX))
+    pub fn ledger_counts(&self, hosts: &Hosts, clients: &Clients) -> Option<Summary> {
+        Some(summarize(hosts, clients, &self.survey(hosts)?, 0))
     }
 
-    /// The same without the lost writes one by one.
-    pub fn ledger_counts(&self) -> Option<Summary> {
-        Some(self.summarize(&self.survey()?, 0))
-    }
-
-    fn summarize(&self, survey: &Survey<'_>, listed_max: usize) -> Summary {
-        let mut summary = Summary { pending: survey.ledger.pending(), ..Summary::default() };
-        let mut losses = OrdMap::new();
-        for (line, block) in survey.blocks() {
-            for group in survey.groups(line, block).iter() {
-                let verdict = survey.verdict(line, &group.first);
-                match verdict.status {
-                    Status::Safe => summary.safe += group.count,
-                    Status::AtRisk(risk) => *summary.risks.entry(risk).or_default() += group.count,
-                    Status::Lost => {
-                        let (node, (event, cause)) =
-                            (survey.ledger.lines.all[line].node, survey.cause(line, &group.first, &verdict));
-                        let loss =
-                            losses.entry((node, verdict.owner, cause.kind, *event)).or_insert_with(|| Loss {
-                                count: 0,
-                                node: survey.name(node),
-                                owner: verdict.owner.map(|owner| survey.name(owner)).unwrap_or_default(),
-                                first_us: u64::MAX,
-                                last_us: 0,
-                                cause: cause.clone(),
-                                writes: Vec::new(),
-                            });
-                        loss.count += group.count;
-                        loss.first_us = loss.first_us.min(group.first.at_us);
-                        loss.last_us = loss.last_us.max(group.last_us);
-                        let of_group = listed(block).filter(|(write, _)| {
-                            write.count > 0 && std::rc::Rc::ptr_eq(&survey.verdict(line, write), &verdict)
-                        });
-                        let more = of_group.take(listed_max - loss.writes.len());
-                        loss.writes.extend(more.map(|write| self.write_view(survey, line, write)));
-                    }
-                }
-            }
-        }
-        summary.at_risk = summary.risks.values().sum();
-        summary.losses = losses.into_values().collect();
-        self.add_archived(survey, &mut summary.losses, listed_max);
-        summary.losses.order_by_key(|loss| loss.first_us);
-        summary.lost = summary.losses.iter().map(|loss| loss.count).sum();
-        summary
-    }
-
-    /// Adds the losses of the far past. The last of them may have a part that is not folded yet.
-    fn add_archived(&self, survey: &Survey<'_>, losses: &mut Vec<Loss>, listed_max: usize) {
-        let unfolded = losses.len();
-        for gone in &survey.ledger.archive.gone {
-            let node = survey.name(gone.node);
-            let view = |(line, write, detail): &(LineId, Write, Detail)| {
-                self.write_view(survey, *line, (write, detail))
-            };
-            let writes = gone.listed.iter().take(listed_max).map(view);
-            match losses[..unfolded]
-                .iter_mut()
-                .find(|loss| loss.node == node && gone.is(gone.node, &loss.cause))
-            {
-                Some(rest) => {
-                    rest.count += gone.count;
-                    rest.first_us = rest.first_us.min(gone.first_us);
-                    rest.writes.splice(..0, writes);
-                    rest.writes.truncate(listed_max);
-                }
-                None => losses.push(Loss {
-                    count: gone.count,
-                    node,
-                    owner: gone.owner.map(|owner| survey.name(owner)).unwrap_or_default(),
-                    first_us: gone.first_us,
-                    last_us: gone.last_us,
-                    cause: gone.told(),
-                    writes: writes.collect(),
-                }),
-            }
-        }
-    }
-
-    /// The latest acknowledged writes in so many ticks at the most, of which each stands for as many writes as it takes to have the last
-    /// `window_us` microseconds before the newest in them; `None` without a ledger. Ticks begin at multiples of their size, counted from
-    /// the first write of the run, so what they stand for does not change when more writes come.
-    pub fn ledger_ribbon(&self, ticks_max: usize, window_us: u64) -> Option<Ribbon> {
-        let survey = self.survey()?;
+    pub fn ledger_ribbon(&self, hosts: &Hosts, ticks_max: usize, window_us: u64) -> Option<Ribbon> {
+        let survey = self.survey(hosts)?;
         let mut lines: Vec<_> = survey.ledger.lines.in_use().map(|line| survey.latest(line)).collect();
         let mut next: BinaryHeap<(u64, usize, u64, Status)> = BinaryHeap::new();
         for (number, items) in lines.iter_mut().enumerate() {
@@ -324,12 +232,17 @@ impl World {
         Some(ribbon)
     }
 
-    /// The newest acknowledged writes that are still kept one by one and are so, newest first.
-    pub fn ledger_entries(&self, wanted: fn(Status) -> bool, entries_max: usize) -> Vec<Entry> {
-        let Some(survey) = self.survey() else { return Vec::new() };
+    pub fn ledger_entries(
+        &self,
+        hosts: &Hosts,
+        clients: &Clients,
+        wanted: fn(Status) -> bool,
+        entries_max: usize,
+    ) -> Vec<Entry> {
+        let Some(survey) = self.survey(hosts) else { return Vec::new() };
         if wanted(Status::Lost) {
             // So that causes are told of the same writes as in the summary.
-            self.summarize(&survey, 0);
+            summarize(hosts, clients, &survey, 0);
         }
         let mut found = Vec::new();
         for id in survey.ledger.lines.in_use() {
@@ -345,7 +258,7 @@ impl World {
         let entry = |(line, (write, detail))| {
             let verdict = survey.verdict(line, write);
             Entry {
-                write: self.write_view(&survey, line, (write, detail)),
+                write: write_view(hosts, clients, &survey, line, (write, detail)),
                 status: verdict.status,
                 owner: verdict.owner.map(|owner| survey.name(owner)),
                 held: verdict.held.iter().map(|&(node, kind)| (survey.name(node), kind)).collect(),
@@ -356,7 +269,7 @@ impl World {
         let archived = survey.ledger.archive.gone.iter().rev().filter(|_| wanted(Status::Lost));
         let archived = archived.flat_map(|gone| gone.listed.iter().rev().map(move |listed| (gone, listed)));
         let archived = archived.map(|(gone, (line, write, detail))| Entry {
-            write: self.write_view(&survey, *line, (write, detail)),
+            write: write_view(hosts, clients, &survey, *line, (write, detail)),
             status: Status::Lost,
             owner: gone.owner.map(|owner| survey.name(owner)),
             held: Vec::new(),
@@ -365,9 +278,8 @@ impl World {
         found.into_iter().map(entry).chain(archived).take(entries_max).collect()
     }
 
-    /// The names of the nodes that have any of the acknowledged writes with this status, in the order of the setup.
-    pub fn ledger_holders(&self, status: Status) -> Vec<String> {
-        let Some(survey) = self.survey() else { return Vec::new() };
+    pub fn ledger_holders(&self, hosts: &Hosts, status: Status) -> Vec<String> {
+        let Some(survey) = self.survey(hosts) else { return Vec::new() };
         let mut nodes = OrdSet::new();
         for (line, block) in survey.blocks() {
             for group in survey.groups(line, block).iter() {
@@ -378,27 +290,132 @@ impl World {
         nodes.into_iter().map(|node| survey.name(node)).collect()
     }
 
-    /// The newest acknowledged write of the client with this number that is kept one by one, with how it is now.
-    pub fn ledger_last_write_of(&self, client: u32) -> Option<(WriteView, Status)> {
-        let survey = self.survey()?;
+    pub fn ledger_last_write_of(
+        &self,
+        hosts: &Hosts,
+        clients: &Clients,
+        client: u32,
+    ) -> Option<(WriteView, Status)> {
+        let survey = self.survey(hosts)?;
         let all = survey.blocks().flat_map(|(line, block)| listed(block).map(move |write| (line, write)));
         let own = all.filter(|(_, (write, detail))| detail.client == client && write.count > 0);
         let (line, write) = own.max_by_key(|(_, (write, _))| write.at_us)?;
-        Some((self.write_view(&survey, line, write), survey.verdict(line, write.0).status))
+        Some((write_view(hosts, clients, &survey, line, write), survey.verdict(line, write.0).status))
     }
 
-    /// Every write that is kept one by one, with how it is now and the node that owns its slot; those that were not
-    /// acknowledged too.
-    pub fn ledger_writes(&self) -> Vec<(WriteView, Status, Option<String>)> {
-        let Some(survey) = self.survey() else { return Vec::new() };
+    pub fn ledger_writes(
+        &self,
+        hosts: &Hosts,
+        clients: &Clients,
+    ) -> Vec<(WriteView, Status, Option<String>)> {
+        let Some(survey) = self.survey(hosts) else { return Vec::new() };
         let mut writes = Vec::new();
         for (line, block) in survey.blocks() {
             for write in listed(block) {
                 let verdict = survey.verdict(line, write.0);
                 let owner = verdict.owner.map(|owner| survey.name(owner));
-                writes.push((self.write_view(&survey, line, write), verdict.status, owner));
+                writes.push((write_view(hosts, clients, &survey, line, write), verdict.status, owner));
             }
         }
         writes
+    }
+}
+
+fn write_view(
+    hosts: &Hosts,
+    clients: &Clients,
+    survey: &Survey<'_>,
+    line: LineId,
+    (write, detail): (&Write, &Detail),
+) -> WriteView {
+    let client = clients.all.get(detail.client as usize);
+    let host = client.and_then(|client| hosts.net.hosts.get(client.link.host as usize));
+    WriteView {
+        client: host.map(|host| host.name.clone()).unwrap_or_default(),
+        command: detail.command.to_string(),
+        commands: detail.commands,
+        key: detail.key.to_vec(),
+        at_us: write.at_us,
+        node: survey.name(survey.ledger.lines.all[line].node),
+        offset: detail.offset,
+        acknowledged: write.count > 0,
+    }
+}
+
+fn summarize(hosts: &Hosts, clients: &Clients, survey: &Survey<'_>, listed_max: usize) -> Summary {
+    let mut summary = Summary { pending: survey.ledger.pending(), ..Summary::default() };
+    let mut losses = OrdMap::new();
+    for (line, block) in survey.blocks() {
+        for group in survey.groups(line, block).iter() {
+            let verdict = survey.verdict(line, &group.first);
+            match verdict.status {
+                Status::Safe => summary.safe += group.count,
+                Status::AtRisk(risk) => *summary.risks.entry(risk).or_default() += group.count,
+                Status::Lost => {
+                    let (node, (event, cause)) =
+                        (survey.ledger.lines.all[line].node, survey.cause(line, &group.first, &verdict));
+                    let loss =
+                        losses.entry((node, verdict.owner, cause.kind, *event)).or_insert_with(|| Loss {
+                            count: 0,
+                            node: survey.name(node),
+                            owner: verdict.owner.map(|owner| survey.name(owner)).unwrap_or_default(),
+                            first_us: u64::MAX,
+                            last_us: 0,
+                            cause: cause.clone(),
+                            writes: Vec::new(),
+                        });
+                    loss.count += group.count;
+                    loss.first_us = loss.first_us.min(group.first.at_us);
+                    loss.last_us = loss.last_us.max(group.last_us);
+                    let of_group = listed(block).filter(|(write, _)| {
+                        write.count > 0 && std::rc::Rc::ptr_eq(&survey.verdict(line, write), &verdict)
+                    });
+                    let more = of_group.take(listed_max - loss.writes.len());
+                    loss.writes.extend(more.map(|write| write_view(hosts, clients, survey, line, write)));
+                }
+            }
+        }
+    }
+    summary.at_risk = summary.risks.values().sum();
+    summary.losses = losses.into_values().collect();
+    add_archived(hosts, clients, survey, &mut summary.losses, listed_max);
+    summary.losses.order_by_key(|loss| loss.first_us);
+    summary.lost = summary.losses.iter().map(|loss| loss.count).sum();
+    summary
+}
+
+/// Adds the losses of the far past. The last of them may have a part that is not folded yet.
+fn add_archived(
+    hosts: &Hosts,
+    clients: &Clients,
+    survey: &Survey<'_>,
+    losses: &mut Vec<Loss>,
+    listed_max: usize,
+) {
+    let unfolded = losses.len();
+    for gone in &survey.ledger.archive.gone {
+        let node = survey.name(gone.node);
+        let view = |(line, write, detail): &(LineId, Write, Detail)| {
+            write_view(hosts, clients, survey, *line, (write, detail))
+        };
+        let writes = gone.listed.iter().take(listed_max).map(view);
+        match losses[..unfolded].iter_mut().find(|loss| loss.node == node && gone.is(gone.node, &loss.cause))
+        {
+            Some(rest) => {
+                rest.count += gone.count;
+                rest.first_us = rest.first_us.min(gone.first_us);
+                rest.writes.splice(..0, writes);
+                rest.writes.truncate(listed_max);
+            }
+            None => losses.push(Loss {
+                count: gone.count,
+                node,
+                owner: gone.owner.map(|owner| survey.name(owner)).unwrap_or_default(),
+                first_us: gone.first_us,
+                last_us: gone.last_us,
+                cause: gone.told(),
+                writes: writes.collect(),
+            }),
+        }
     }
 }

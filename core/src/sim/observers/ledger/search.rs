@@ -6,16 +6,18 @@
 //!
 //! The search is for workloads whose keys change only as the first key of a write: it knows nothing of expiry, eviction or FLUSHALL.
 
+use super::files::View;
+use super::holding::{KeyId, Pos};
+use super::moves::Route;
+use super::owners::masters;
+use super::survey::Survey;
+use super::trial::LONG_AGO;
+use super::{Holds, Ledger, Status};
 use crate::note::{Change, DbKey, NO_VALUE, Value};
+use crate::sim::clients::client::Clients;
 use crate::sim::observers::check::reload;
-use crate::sim::observers::ledger::files::View;
-use crate::sim::observers::ledger::holding::{KeyId, Pos};
-use crate::sim::observers::ledger::moves::Route;
-use crate::sim::observers::ledger::owners::masters;
-use crate::sim::observers::ledger::survey::Survey;
-use crate::sim::observers::ledger::trial::LONG_AGO;
-use crate::sim::observers::ledger::{Holds, Ledger, Status};
-use crate::sim::world::World;
+use crate::sim::observers::watch::Watch;
+use crate::sim::processes::hosts::Hosts;
 use crate::store::Db;
 use crate::store::digest::value_digest;
 use std::cmp::Reverse;
@@ -71,21 +73,18 @@ impl Ledger {
     }
 }
 
-impl World {
-    /// Begins a new ledger that [`World::search_ledger`] can check. It takes memory for every write, and never changes the run.
-    pub fn keep_searchable_ledger(&mut self) {
-        self.keep_ledger(false);
-        self.keep_ledger(true);
-        if let Some(ledger) = &mut self.watch.ledger {
+impl Watch {
+    pub fn keep_searchable_ledger(&mut self, hosts: &mut Hosts) {
+        self.keep_ledger(hosts, false);
+        self.keep_ledger(hosts, true);
+        if let Some(ledger) = &mut self.ledger {
             ledger.values = Some(Values::default());
         }
-        self.tell_nodes();
+        self.configure_nodes(hosts);
     }
 
-    /// Compares the ledger with what is in all memories, and with what each disk brings back after a kill and after a loss of power. `None`
-    /// without [`World::keep_searchable_ledger`].
-    pub fn search_ledger(&self) -> Option<Searched> {
-        let survey = self.survey()?;
+    pub fn search_ledger(&self, hosts: &Hosts, clients: &Clients) -> Option<Searched> {
+        let survey = self.survey(hosts)?;
         let values = survey.ledger.values.as_ref()?;
         let datasets = survey.real_datasets();
         let (mut searched, mut counts) = (Searched::default(), OrdMap::new());
@@ -122,7 +121,7 @@ impl World {
                 if values.dropped.contains(&id) && left.zip(&chain).any(|(left, next)| left != next.found) {
                     searched.left_out += chain.len() as u64;
                 } else if let Err(why) = check_chain(&chain, value, steps) {
-                    let node = &self.procs[dataset.0 as usize].name;
+                    let node = &hosts.procs[dataset.0 as usize].name;
                     searched.differences.push(format!(
                         "{} on {node} ({:?}): {why}",
                         name.escape_ascii(),
@@ -131,7 +130,7 @@ impl World {
                 }
             }
         }
-        let summary = self.ledger_counts()?;
+        let summary = self.ledger_counts(hosts, clients)?;
         let risks = summary.risks.iter().map(|(&risk, &count)| (Status::AtRisk(risk), count));
         let mut said: OrdMap<Status, u64> =
             risks.chain([(Status::Safe, summary.safe), (Status::Lost, summary.lost)]).collect();

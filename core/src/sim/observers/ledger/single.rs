@@ -6,7 +6,8 @@ use super::holding::{KeyId, LineId, Pos};
 use super::lines::{Block, Write};
 use super::report::Status;
 use super::survey::Survey;
-use crate::sim::world::World;
+use crate::sim::observers::watch::Watch;
+use crate::sim::processes::hosts::Hosts;
 
 /// How many blocks of writes of one line are searched for what a read has missed, from the newest on.
 const SEARCHED_MAX: usize = 32;
@@ -119,9 +120,9 @@ pub(crate) struct Verdicts<'a> {
     losses: Vec<(LineId, &'a Block, u64, u64)>,
 }
 
-impl World {
-    pub(crate) fn verdicts(&self) -> Option<Verdicts<'_>> {
-        let survey = self.survey()?;
+impl Watch {
+    pub fn verdicts<'a>(&'a self, hosts: &'a Hosts) -> Option<Verdicts<'a>> {
+        let survey = self.survey(hosts)?;
         let with_loss = |(line, block)| {
             let groups = survey.groups(line, block);
             let lost =

@@ -5,9 +5,10 @@
 
 use super::survey::{Survey, Verdict};
 use super::{Holds, Risk, Status};
-use crate::sim::machines::trace::Life;
+use crate::sim::model::observation::Life;
+use crate::sim::observers::watch::Watch;
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
-use crate::sim::world::World;
 use std::fmt;
 use vitrine_collections::{OrdMap, OrdSet};
 
@@ -66,10 +67,10 @@ impl Survey<'_> {
     }
 }
 
-impl World {
+impl Watch {
     /// Returns the writes that their master lacks, or that a node lacks which may become their master.
-    pub(crate) fn unreadable_writes(&self) -> Vec<Unreadable> {
-        let Some(survey) = self.survey() else { return Vec::new() };
+    pub fn unreadable_writes(&self, hosts: &Hosts) -> Vec<Unreadable> {
+        let Some(survey) = self.survey(hosts) else { return Vec::new() };
         let mut found: OrdMap<(u32, bool), (u64, OrdSet<u32>)> = OrdMap::new();
         for (line, block) in survey.blocks() {
             for group in survey.groups(line, block).iter() {
@@ -81,7 +82,7 @@ impl World {
                 holders.extend(verdict.held.iter().map(|&(node, _)| node));
             }
         }
-        let name = |node: u32| self.procs[node as usize].name.clone();
+        let name = |node: u32| hosts.procs[node as usize].name.clone();
         let mut all = Vec::new();
         for ((lacking, is_stranded), (count, holders)) in found {
             let holders = holders.into_iter().map(name).collect();
@@ -90,16 +91,18 @@ impl World {
         all
     }
 
-    /// Returns how many of those writes no master serves.
-    #[doc(hidden)]
-    pub fn unserved_writes(&self) -> u64 {
-        self.unreadable_writes().iter().filter(|writes| !writes.is_stranded).map(|writes| writes.count).sum()
+    pub fn unserved_writes(&self, hosts: &Hosts) -> u64 {
+        self.unreadable_writes(hosts)
+            .iter()
+            .filter(|writes| !writes.is_stranded)
+            .map(|writes| writes.count)
+            .sum()
     }
 
     /// Returns an upper bound for a client's writes since `since_us` that are lost or unreadable. The ledger does not know the client of an
     /// old write, so those count for every client.
-    pub(crate) fn missing_writes_of(&self, client: u32, since_us: u64) -> u64 {
-        let Some(survey) = self.survey() else { return 0 };
+    pub fn missing_writes_of(&self, hosts: &Hosts, client: u32, since_us: u64) -> u64 {
+        let Some(survey) = self.survey(hosts) else { return 0 };
         let is_missing =
             |verdict: &Verdict| verdict.status == Status::Lost || survey.lacking(verdict).is_some();
         let mut count = 0;
@@ -123,8 +126,8 @@ impl World {
     }
 
     /// Returns true if a damaged file has changed a value, and the ledger has folded the writes that would tell which of them it affects.
-    pub(crate) fn has_damage_among_folded_writes(&self) -> bool {
+    pub fn has_damage_among_folded_writes(&self, hosts: &Hosts) -> bool {
         self.ledger().is_some_and(|ledger| ledger.archive.counts > 0)
-            && self.survey().is_some_and(|survey| !survey.spoiled.is_empty())
+            && self.survey(hosts).is_some_and(|survey| !survey.spoiled.is_empty())
     }
 }

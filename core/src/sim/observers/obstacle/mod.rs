@@ -8,10 +8,14 @@ pub mod sentinel;
 use crate::cluster::waits::TakeoverWait;
 use crate::event::Event;
 use crate::node::Node;
-use crate::sim::machines::trace::Life;
-use crate::sim::model::fault::{Fault, FaultEntry, Scope};
-use crate::sim::observers::view::TapeKind;
-use crate::sim::world::World;
+use crate::sim::clients::client::Clients;
+use crate::sim::model::fault::{Fault, Scope};
+use crate::sim::model::observation::Life;
+use crate::sim::processes::faults::{self, FaultEntry};
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::processes::lookup;
+use crate::sim::processes::tape::TapeKind;
+use crate::sim::support::text::seconds;
 use crate::version::Behavior;
 
 /// Returns whether a fault is of a kind that lets nothing through.
@@ -19,15 +23,30 @@ fn is_barrier(entry: &FaultEntry) -> bool {
     matches!(entry.fault, Fault::Partition { .. } | Fault::Cut { .. } | Fault::Hold { .. })
 }
 
-/// Milliseconds as `2.4 s` or `20 s`.
-pub fn seconds(ms: i64) -> String {
-    format!("{}\u{a0}s", (ms as f64 / 100.0).round().max(1.0) / 10.0)
+/// Puts the state of a world into words.
+pub(crate) struct Explainer<'a> {
+    pub hosts: &'a Hosts,
+    pub clients: &'a Clients,
 }
 
-impl World {
-    /// What keeps a process from running, as a clause with its name; `None` if it runs.
+impl Explainer<'_> {
+    pub fn faults_between(&self, here: u32, there: u32) -> Vec<FaultEntry> {
+        let names =
+            [here, self.clients.owning_host(self.hosts, here)].map(|host| self.hosts.name_of_host(host));
+        let there = self.hosts.name_of_host(there);
+        let mut faults = faults::active_faults(self.hosts);
+        faults.retain(|entry| {
+            let has = |side: &[String], name: &str| side.iter().any(|host| host == name);
+            names.iter().any(|here| {
+                let together = entry.sides.iter().any(|side| has(side, here) && has(side, there));
+                !together && entry.fault.silences(here, there)
+            })
+        });
+        faults
+    }
+
     pub fn trouble_of(&self, node: u32) -> Option<String> {
-        let process = self.procs.get(node as usize)?;
+        let process = self.hosts.procs.get(node as usize)?;
         let what = match process.life {
             _ if process.removed => "was removed",
             Life::Running => return None,
@@ -41,8 +60,6 @@ impl World {
         Some(format!("{} {}", process.name, process.ended_by.filter(|_| !process.removed).unwrap_or(what)))
     }
 
-    /// Why nothing comes from another node, in brackets; empty if nothing is in the way. A fault that only may delay or drop a message is
-    /// called a possible cause.
     pub fn silence_of(&self, here: u32, other: u32) -> String {
         if let Some(blocker) = self.blocker_of(here, other) {
             return format!(" ({blocker})");
@@ -51,17 +68,15 @@ impl World {
         fault.map_or_else(String::new, |fault| format!(" (possible cause: {})", fault.text))
     }
 
-    /// Returns what certainly keeps a node from answering a host, as a clause.
-    #[doc(hidden)]
     pub fn blocker_of(&self, here: u32, other: u32) -> Option<String> {
-        let process = self.procs.get(other as usize)?;
+        let process = self.hosts.procs.get(other as usize)?;
         if let Some(trouble) = self.trouble_of(other) {
             return Some(trouble);
         }
         let faults = self.faults_between(here, other);
-        let is_open = self.net.open(here, other) && self.net.open(other, here);
+        let is_open = self.hosts.net.open(here, other) && self.hosts.net.open(other, here);
         let has_both = |entry: &&FaultEntry| {
-            let has = |host| entry.sides.iter().flatten().any(|name| name == self.name_of_host(host));
+            let has = |host| entry.sides.iter().flatten().any(|name| name == self.hosts.name_of_host(host));
             entry.sides.is_empty() || (has(here) && has(other))
         };
         let barrier = faults.iter().filter(|entry| !is_open && is_barrier(entry)).max_by_key(has_both);
@@ -72,49 +87,43 @@ impl World {
         if let Some(fault) = barrier.or_else(disk) {
             return Some(fault.text.clone());
         }
-        if let Some(name) = self.hanging_lookup(other) {
+        if let Some(name) = lookup::hanging_lookup(self.hosts, other) {
             return Some(format!("{} is blocked in a DNS lookup of {name}", process.name));
         }
-        if let Some(fault) = self.dns_blocker(here).filter(|_| self.master_followed_by(here) == Some(other)) {
+        if let Some(fault) = lookup::dns_blocker(self.hosts, here)
+            .filter(|_| self.hosts.master_followed_by(here) == Some(other))
+        {
             return Some(fault);
         }
-        let (hold, now_us) = (process.node()?.status().hold?, self.clocks_of(other).mono_us);
+        let (hold, now_us) = (process.node()?.status().hold?, self.hosts.clocks_of(other).mono_us);
         let lasts = hold.took_us.is_none_or(|took_us| now_us < hold.since_us.saturating_add(took_us));
         lasts.then(|| {
             format!("{} is busy with {}", process.name, hold.command.replace('|', " ").to_uppercase())
         })
     }
 
-    /// Returns whether a node holds back its clients' writes, or else all their commands: after CLIENT PAUSE, in a failover or a shutdown.
-    #[doc(hidden)]
-    pub fn pauses_clients(&self, node: u32, writes: bool) -> bool {
-        self.node_at(node).is_some_and(|node| node.paused(writes))
-    }
-
-    /// The name of a replica's master, or the address if no node is there.
     pub fn master_name(&self, replica: u32) -> String {
-        let link = || self.node_at(replica)?.status().master;
-        self.master_followed_by(replica)
-            .map(|master| self.name_of_host(master).to_owned())
+        let link = || self.hosts.node_at(replica)?.status().master;
+        self.hosts
+            .master_followed_by(replica)
+            .map(|master| self.hosts.name_of_host(master).to_owned())
             .or_else(|| link().map(|link| format!("{}:{}", link.host, link.port)))
             .unwrap_or_else(|| "an unknown master".into())
     }
 
     fn master_node(&self, replica: u32) -> Option<&Node> {
-        self.node_at(self.master_followed_by(replica)?)
+        self.hosts.node_at(self.hosts.master_followed_by(replica)?)
     }
 
-    /// Whether its master has promised a replica a full resynchronisation.
     pub fn awaits_snapshot(&self, replica: u32) -> bool {
-        let Some(process) = self.procs.get(replica as usize) else { return false };
+        let Some(process) = self.hosts.procs.get(replica as usize) else { return false };
         let replicas = self.master_node(replica).map(|master| master.status().replicas).unwrap_or_default();
         replicas.iter().any(|replica| replica.ip == process.ip && replica.state != "online")
     }
 
-    /// What a replica in a full resynchronisation waits for, to follow its name.
     pub fn needs_copy(&self, replica: u32) -> String {
         let config = self.master_node(replica).map(Node::config);
-        let link = self.node_at(replica).and_then(|node| node.status().master);
+        let link = self.hosts.node_at(replica).and_then(|node| node.status().master);
         let has_begun =
             link.is_some_and(|link| link.syncing && link.received.is_none_or(|(read, _)| read > 0));
         let delay = config
@@ -125,13 +134,11 @@ impl World {
         format!("needs a full sync from {}{delay}", self.master_name(replica))
     }
 
-    /// What keeps a replica in a cluster from taking over, as a clause that names the rule (`clusterHandleSlaveFailover`); `None` if it has no
-    /// reason to take over.
     pub fn takeover_obstacle(&self, replica: u32) -> Option<String> {
-        let node = self.node_at(replica)?;
-        let wait = node.takeover_wait(self.clocks_of(replica))?;
-        let (name, master) = (self.name_of_host(replica), self.master_name(replica));
-        let silence = self.master_followed_by(replica).map(|master| self.silence_of(replica, master));
+        let node = self.hosts.node_at(replica)?;
+        let wait = node.takeover_wait(self.hosts.clocks_of(replica))?;
+        let (name, master) = (self.hosts.name_of_host(replica), self.master_name(replica));
+        let silence = self.hosts.master_followed_by(replica).map(|master| self.silence_of(replica, master));
         let silence = silence.unwrap_or_default();
         Some(match wait {
             TakeoverWait::Forbidden => {
@@ -181,12 +188,12 @@ impl World {
 
     /// Why a master has refused its vote in a replica's last election, in the words of its log.
     fn refused_vote(&self, replica: u32, node: &Node) -> Option<String> {
-        let own = self.tape_after(0).filter(|change| change.node == Some(replica));
+        let own = self.hosts.tape.after(0).filter(|change| change.node == Some(replica));
         let asked =
             own.filter(|change| matches!(change.what, TapeKind::Node { event: Event::Candidate { .. } }));
         let asked_us = asked.last()?.at_us;
         let start = format!("Failover auth denied to {}", node.cluster()?.myself().name);
-        self.procs.iter().find_map(|voter| {
+        self.hosts.procs.iter().find_map(|voter| {
             let mut lines = voter.log.iter().filter(|line| line.at_us >= asked_us);
             let why = lines.find_map(|line| Some(line.text.strip_prefix(&start)?.split_once(": ")?.1))?;
             Some(format!(" ({} refused with “{why}”)", voter.name))

@@ -1,30 +1,28 @@
 //! What the errors that a Sentinel has received explain: a server that is down although it answers, and a failover that fails.
 
-use super::seconds;
+use super::Explainer;
+use super::sentinel::unfit_words;
 use crate::sentinel::errors::Rejections;
 use crate::sentinel::view::{MasterView, Place, ReplicaView};
 use crate::sentinel::{Sentinel, Unfit};
-use crate::sim::observers::obstacle::sentinel::unfit_words;
-use crate::sim::world::World;
+use crate::sim::support::text::seconds;
 
-impl World {
+impl Explainer<'_> {
     fn sentinel_at(&self, index: u32) -> Option<&Sentinel> {
-        self.sentinel_node(index)?.sentinel()
+        self.hosts.sentinel_node(index)?.sentinel()
     }
 
     pub(super) fn rejections(&self, sentinel: u32, master: &MasterView, place: &Place) -> Rejections {
-        let now_ms = self.clocks_of(sentinel).wall_ms();
+        let now_ms = self.hosts.clocks_of(sentinel).wall_ms();
         let mut all = self.sentinel_at(sentinel).and_then(|own| own.rejections(&master.name, place, now_ms));
         if let Some(all) = &mut all
-            && self.node_at_place(place).is_none_or(|node| self.trouble_of(node).is_some())
+            && self.hosts.node_at_place(place).is_none_or(|node| self.trouble_of(node).is_some())
         {
             all.ping = None;
         }
         all.unwrap_or_default()
     }
 
-    /// Returns the error that a Sentinel gets from a place instead of PONG.
-    #[doc(hidden)]
     pub fn ping_error(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
         self.rejections(sentinel, master, place).ping.map(|(_, error)| error.to_string())
     }
@@ -35,10 +33,8 @@ impl World {
         Some(format!("{} `{error}`", how.replace("answers", "replies to")))
     }
 
-    /// Returns what a Sentinel holds against its master, as a clause; `None` if the master sends valid replies in time.
-    #[doc(hidden)]
     pub fn master_symptom(&self, sentinel: u32, master: &MasterView) -> Option<String> {
-        let name = self.name_at_place(&master.watched);
+        let name = self.hosts.name_at_place(&master.watched);
         let is_late = master.silent_ms > master.down_after_ms.min(super::sentinel::USUAL_SILENCE_MS);
         if let Some(rejection) = self.ping_rejection(sentinel, master, &master.watched) {
             return Some(format!("{name} {rejection}"));
@@ -59,7 +55,7 @@ impl World {
 
     /// Returns whether something certainly keeps a Sentinel from hearing its master.
     pub(super) fn is_blocked(&self, sentinel: u32, master: &MasterView) -> bool {
-        self.node_at_place(&master.watched).is_none_or(|node| self.blocker_of(sentinel, node).is_some())
+        self.hosts.node_at_place(&master.watched).is_none_or(|node| self.blocker_of(sentinel, node).is_some())
     }
 
     /// Returns why a replica may not be promoted, as a clause with its name.
@@ -78,15 +74,21 @@ impl World {
                 .map(|error| format!("replies to INFO with `{error}`")),
             Unfit::PriorityZero | Unfit::OldData => None,
         };
-        Some(format!("{} {}", self.name_at_place(place), error.as_deref().unwrap_or(unfit_words(unfit))))
+        Some(format!(
+            "{} {}",
+            self.hosts.name_at_place(place),
+            error.as_deref().unwrap_or(unfit_words(unfit))
+        ))
     }
 
-    /// Returns why a server has not executed the last REPLICAOF of a Sentinel, as a clause; `None` unless it replied with an error.
-    #[doc(hidden)]
     pub fn order_rejection(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
         let (command, error) = self.rejections(sentinel, master, place).order?;
-        let name = self.name_at_place(place);
-        let config = self.node_at_place(place).and_then(|node| self.node_at(node)).map(|node| node.config());
+        let name = self.hosts.name_at_place(place);
+        let config = self
+            .hosts
+            .node_at_place(place)
+            .and_then(|node| self.hosts.node_at(node))
+            .map(|node| node.config());
         let mut renamed = config.into_iter().flat_map(|config| &config.rename_commands);
         let is_renamed = renamed.any(|rename| rename.from.eq_ignore_ascii_case(command.as_bytes()));
         Some(if is_renamed && error.starts_with("ERR unknown command") {
@@ -98,8 +100,6 @@ impl World {
         })
     }
 
-    /// Returns the epoch of a Sentinel's last failover and why it fails or has failed, as a clause; `None` if there is no such failure.
-    #[doc(hidden)]
     pub fn failover_failure(&self, sentinel: u32, master: &MasterView) -> Option<(u64, String)> {
         let Some(failover) = &master.failover else { return self.abort_cause(sentinel, master) };
         let rejection = self.order_rejection(sentinel, master, failover.promoted.as_ref()?)?;
@@ -112,12 +112,12 @@ impl World {
         let chosen = choice.and_then(|choice| choice.replicas.iter().find(|replica| replica.is_best));
         let cause = match (event, chosen) {
             ("-failover-abort-not-elected", _) => {
-                format!("{} got too few votes", self.name_of_host(sentinel))
+                format!("{} got too few votes", self.hosts.name_of_host(sentinel))
             }
             (_, None) => "no replica could be promoted".to_owned(),
             (_, Some(ReplicaView { address, .. })) => {
                 self.order_rejection(sentinel, master, address).unwrap_or_else(|| {
-                    format!("{} did not report the master role in time", self.name_at_place(address))
+                    format!("{} did not report the master role in time", self.hosts.name_at_place(address))
                 })
             }
         };

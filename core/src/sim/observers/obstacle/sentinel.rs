@@ -1,9 +1,10 @@
 //! Why a Sentinel does not fail over, in words.
 
-use super::seconds;
+use super::Explainer;
 use crate::sentinel::view::{MasterView, PeerView, Place};
 use crate::sentinel::{FailoverState, Unfit};
-use crate::sim::world::World;
+use crate::sim::processes::lookup;
+use crate::sim::support::text::seconds;
 use serde::{Deserialize, Serialize};
 
 /// A PING that has waited no longer than this is usual, in milliseconds.
@@ -47,37 +48,27 @@ fn reached(master: &MasterView) -> usize {
     1 + master.sentinels.iter().filter(|other| !other.is_down).count()
 }
 
-impl World {
-    /// The name of the node at a place, or else the address.
-    pub fn name_at_place(&self, place: &Place) -> String {
-        let name = self.node_at_place(place).map(|node| self.name_of_host(node).to_owned());
-        name.unwrap_or_else(|| format!("{}:{}", place.0, place.1))
-    }
-
-    /// Why a Sentinel hears nothing from a place, in brackets; empty if nothing is in the way.
+impl Explainer<'_> {
     pub fn silence_at(&self, sentinel: u32, place: &Place) -> String {
-        let silence = self.node_at_place(place).map(|node| self.silence_of(sentinel, node));
+        let silence = self.hosts.node_at_place(place).map(|node| self.silence_of(sentinel, node));
         silence.unwrap_or_else(|| " (no server is at that address)".into())
     }
 
-    /// What keeps a Sentinel from replacing one of its masters, as a clause that names the rule. It is `None` if the Sentinel does not run,
-    /// has no reason to fail over, or is doing so.
     pub fn failover_obstacle(&self, sentinel: u32) -> Option<String> {
-        let masters = self.sentinel_view(sentinel)?.masters;
+        let masters = self.hosts.sentinel_view(sentinel)?.masters;
         masters.iter().find_map(|master| self.failover_wait(sentinel, master)).map(|(_, clause)| clause)
     }
 
-    /// The same for one master, with the kind of the obstacle.
     pub fn failover_wait(&self, sentinel: u32, master: &MasterView) -> Option<(FailoverWait, String)> {
         if self.trouble_of(sentinel).is_some() || !self.has_cause_to_fail_over(master) {
             return None;
         }
-        if let Some(name) = self.hanging_lookup(sentinel) {
+        if let Some(name) = lookup::hanging_lookup(self.hosts, sentinel) {
             let clause =
                 format!("it is blocked in a DNS lookup of {name}, and each such stall puts it into TILT");
             return Some((FailoverWait::Tilt, clause));
         }
-        if let Some(left_ms) = self.sentinel_view(sentinel)?.tilt_left_ms {
+        if let Some(left_ms) = self.hosts.sentinel_view(sentinel)?.tilt_left_ms {
             let clause = format!(
                 "it is in TILT for another {}: its timer stalled or its clock jumped, so it only monitors",
                 seconds(left_ms)
@@ -107,7 +98,7 @@ impl World {
                 let silence = Some(self.silence_at(sentinel, chosen)).filter(|why| !why.is_empty())?;
                 let clause = format!(
                     "it waits for {} to report the master role{silence}, and gives up after `failover-timeout {}`",
-                    self.name_at_place(chosen),
+                    self.hosts.name_at_place(chosen),
                     master.failover_timeout_ms
                 );
                 Some((FailoverWait::Promotion, clause))
@@ -117,7 +108,8 @@ impl World {
     }
 
     fn has_cause_to_fail_over(&self, master: &MasterView) -> bool {
-        let is_off = self.node_at_place(&master.watched).and_then(|node| self.trouble_of(node)).is_some();
+        let is_off =
+            self.hosts.node_at_place(&master.watched).and_then(|node| self.trouble_of(node)).is_some();
         is_off
             || master.is_subjectively_down
             || master.says_replica
@@ -127,7 +119,7 @@ impl World {
 
     /// What keeps a Sentinel from asking for votes.
     fn wait_to_begin(&self, sentinel: u32, master: &MasterView) -> Option<(FailoverWait, String)> {
-        let name = self.name_at_place(&master.watched);
+        let name = self.hosts.name_at_place(&master.watched);
         let is_answering = master.silent_ms <= USUAL_SILENCE_MS && !self.is_blocked(sentinel, master);
         let down_after = format!("`down-after-milliseconds {}`", master.down_after_ms);
         let next = match master.next_try_in_ms {
@@ -168,7 +160,7 @@ impl World {
     fn unreached(&self, sentinel: u32, master: &MasterView) -> String {
         let (mut silent, mut parts) = (Vec::new(), Vec::new());
         for other in master.sentinels.iter().filter(|other| other.is_down) {
-            let name = self.name_at_place(&other.address);
+            let name = self.hosts.name_at_place(&other.address);
             match self.ping_rejection(sentinel, master, &other.address) {
                 Some(rejection) => parts.push(format!("{name} {rejection}")),
                 None => silent.push(name),
@@ -183,7 +175,7 @@ impl World {
         let (quorum, all) = (master.quorum as usize, master.sentinels.len() + 1);
         let rejection = |other: &PeerView| {
             let error = self.rejections(sentinel, master, &other.address).opinion?;
-            Some(format!(" ({} replies with `{error}`)", self.name_at_place(&other.address)))
+            Some(format!(" ({} replies with `{error}`)", self.hosts.name_at_place(&other.address)))
         };
         let lack = match all {
             1 => "it knows no other Sentinel".to_owned(),
@@ -230,11 +222,11 @@ impl World {
         let other = master.sentinels.iter().find(|other| Some(&other.id) == master.voted_for.as_ref());
         let did = other.map_or_else(
             || "it has attempted a failover".to_owned(),
-            |other| format!("it has voted for {}", self.name_at_place(&other.address)),
+            |other| format!("it has voted for {}", self.hosts.name_at_place(&other.address)),
         );
         // A Sentinel that lost an election knows less than the one that won it.
-        let failures = self.sentinels().filter_map(|index| {
-            let belief = self.sentinel_belief(index, Some(&master.name))?;
+        let failures = self.hosts.sentinels().filter_map(|index| {
+            let belief = self.hosts.sentinel_belief(index, Some(&master.name))?;
             let (epoch, cause) = self.failover_failure(index, &belief)?;
             let has_led = belief.last_choice.is_some_and(|choice| choice.epoch == epoch);
             let is_it = epoch >= master.voted_in && (has_led || index == sentinel);

@@ -2,27 +2,27 @@
 
 use super::scheduler::machine_name;
 use super::setup::nodes_of;
-use super::{MachineStatus, Manifest, PodEvent, PodStatus, WorkloadStatus};
-use crate::sim::world::World;
+use super::{Kubernetes, MachineStatus, Manifest, PodEvent, PodStatus, WorkloadStatus};
+use crate::sim::processes::faults::partition::groups;
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
 use vitrine_kubernetes::kubectl::Api;
 use vitrine_kubernetes::manifest::Workload;
 use vitrine_kubernetes::status::ServiceStatus;
 
-pub(super) struct Server<'a>(pub &'a mut World);
+pub(super) struct Server<'a, 'b>(pub &'a mut Kubernetes<'b>);
 
-impl Api for Server<'_> {
+impl Api for Server<'_, '_> {
     fn now_us(&self) -> u64 {
-        self.0.s.now_us
+        self.0.hosts().s.now_us
     }
 
     fn wall_us(&self) -> u64 {
-        self.0.setup.wall_us + self.0.s.now_us
+        self.0.hosts().setup.wall_us + self.0.hosts().s.now_us
     }
 
     fn created_us(&self) -> u64 {
-        self.0.setup.start_us
+        self.0.hosts().setup.start_us
     }
 
     fn manifest(&self) -> &Manifest {
@@ -30,25 +30,25 @@ impl Api for Server<'_> {
     }
 
     fn pods(&self) -> Vec<PodStatus> {
-        self.0.pods()
+        self.0.runtime.pods().pods()
     }
 
     fn workloads(&self) -> Vec<WorkloadStatus> {
-        self.0.pod_workloads()
+        self.0.runtime.pods().pod_workloads()
     }
 
     fn machines(&self) -> Vec<MachineStatus> {
-        self.0.pod_machines()
+        self.0.runtime.pods().pod_machines()
     }
 
     fn services(&self) -> Vec<ServiceStatus> {
-        self.0.service_statuses()
+        self.0.cluster().service_statuses()
     }
 
     fn claims(&self) -> Vec<String> {
         let cluster = self.0.cluster();
         let used = (0..cluster.slots.len()).filter(|&slot| cluster.slots[slot].generations > 0);
-        let names = used.flat_map(|slot| self.0.claims_of(slot)).map(|claim| claim.0);
+        let names = used.flat_map(|slot| self.0.cluster().claims_of(slot)).map(|claim| claim.0);
         let names = names.filter(|name| !cluster.deleted_claims.contains(name));
         names.collect::<OrdSet<_>>().into_iter().collect()
     }
@@ -58,7 +58,7 @@ impl Api for Server<'_> {
     }
 
     fn log(&self, pod: &str, container: &str, previous: bool) -> Vec<(u64, String)> {
-        self.0.pod_log(pod, container, previous)
+        self.0.runtime.pods().pod_log(self.0.hosts(), pod, container, previous)
     }
 
     fn apply(&mut self, mut manifest: Manifest) -> Result<(), String> {
@@ -89,8 +89,9 @@ impl Api for Server<'_> {
     fn delete_pod(&mut self, pod: &str, grace_us: Option<u64>) {
         if let Some(slot) = self.0.cluster().slot_of_pod(pod) {
             let mut nodes = self.0.cluster().slots[slot].nodes.iter().map(|it| it.1);
-            let is_cut_off =
-                |node| self.0.procs[node as usize].life.has_process() && !self.0.groups().is_empty();
+            let is_cut_off = |node| {
+                self.0.hosts().procs[node as usize].life.has_process() && !groups(self.0.hosts()).is_empty()
+            };
             if grace_us == Some(0) && nodes.any(is_cut_off) {
                 let why =
                     "A pod that is deleted by force during a partition may keep running beside the new one.";
@@ -101,7 +102,8 @@ impl Api for Server<'_> {
     }
 
     fn evict_pod(&mut self, pod: &str, grace_us: Option<u64>) -> Result<(), String> {
-        let budget = self.0.cluster().slot_of_pod(pod).and_then(|slot| self.0.blocking_budget(slot));
+        let budget =
+            self.0.cluster().slot_of_pod(pod).and_then(|slot| self.0.cluster().blocking_budget(slot));
         budget.map_or(Ok(()), Err)?;
         self.delete_pod(pod, grace_us);
         Ok(())

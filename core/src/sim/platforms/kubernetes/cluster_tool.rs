@@ -1,9 +1,9 @@
 //! `redis-cli --cluster` in a container, over its task's connection.
 
+use super::Kubernetes;
 use super::tasks::{STEP_US, Wait};
 use crate::sim::clients::cluster_cli::{ClusterCli, Event, Options, Wish};
 use crate::sim::clients::terminal::migrate_timeout_us;
-use crate::sim::world::World;
 use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_kubernetes::container::Answer;
@@ -47,9 +47,10 @@ impl ClusterTool {
     }
 }
 
-impl World {
+impl Kubernetes<'_> {
     pub(super) fn begin_cluster_tool(&mut self, id: u32, args: &[String], input: &str) {
-        let has_databases = self.nodes().flatten().any(|node| node.cluster_databases() > 1);
+        let has_databases =
+            self.hosts().procs.iter().filter_map(|it| it.node()).any(|node| node.cluster_databases() > 1);
         let why = match Options::parse(args) {
             Some(Ok(options))
                 if has_databases && ["reshard", "rebalance", "fix"].contains(&&*options.command) =>
@@ -81,7 +82,7 @@ impl World {
             );
             tool.has_failed |= is_error;
         }
-        let now_us = self.s.now_us;
+        let now_us = self.hosts().s.now_us;
         (tool.wish, tool.expected) = (wish.clone(), Expected::Nothing);
         match wish {
             Wish::Command { ip, port, .. } if tool.peer == Some((ip.clone(), port)) => {
@@ -127,7 +128,7 @@ impl World {
         self.await_until(
             id,
             Wait::ClusterTool(tool),
-            self.s.now_us.saturating_add(TIMEOUT_US + migrate_timeout_us(&args)),
+            self.hosts().s.now_us.saturating_add(TIMEOUT_US + migrate_timeout_us(&args)),
         );
     }
 

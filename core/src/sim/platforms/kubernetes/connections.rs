@@ -1,49 +1,57 @@
 //! The lookups and the one TCP connection of a task.
 
 use super::tasks::{Purpose, STEP_US, Wait};
+use super::{Cluster, Kubernetes};
 use crate::host::resolver::{LookupError, TIMEOUT_US};
 use crate::resp::{Decoder, encode_command};
-use crate::sim::clients::terminal::{loopback::is_loopback, lost_words};
+use crate::sim::clients::client::Clients;
+use crate::sim::clients::terminal::lost_words;
 use crate::sim::machines::net::{Notice, Owner};
-use crate::sim::world::World;
+use crate::sim::model::deployment::is_loopback;
+use crate::sim::processes::hosts::Hosts;
 use vitrine_kubernetes::container::Answer;
 
-impl World {
-    pub(super) fn disconnect_task(&mut self, id: u32) {
-        if let Some((conn, _)) = self.task(id).and_then(|task| task.conn.take()) {
-            self.net.close(&mut self.s, conn, 0, true);
-        }
-    }
-
+impl Cluster {
     /// The host that a task's connections come from.
-    fn host_of_task(&self, id: u32) -> Option<u32> {
-        let task = self.cluster().tasks.get(&id)?;
+    fn host_of_task(&self, clients: &Clients, id: u32) -> Option<u32> {
+        let task = self.tasks.get(&id)?;
         let client = match (task.place, task.purpose) {
             (Some(place), _) => {
-                let slot = &self.cluster().slots[place.0];
+                let slot = &self.slots[place.0];
                 match self.run(place)?.node.or(slot.nodes.first().map(|it| it.1)) {
                     Some(node) => return Some(node),
                     None => slot.client?,
                 }
             }
             (None, Purpose::Line(terminal)) => terminal,
-            (None, Purpose::Fork(parent, _)) => return self.host_of_task(parent),
+            (None, Purpose::Fork(parent, _)) => return self.host_of_task(clients, parent),
             (None, _) => return None,
         };
-        Some(self.clients[client as usize].link.host)
+        Some(clients.all[client as usize].link.host)
+    }
+}
+
+impl Kubernetes<'_> {
+    pub(super) fn disconnect_task(&mut self, id: u32) {
+        if let Some((conn, _)) = self.task(id).and_then(|task| task.conn.take()) {
+            let Hosts { net, s, .. } = self.hosts_mut();
+            net.close(s, conn, 0, true);
+        }
     }
 
     /// Returns the addresses of a name, in the order of the reply, and how long the lookup takes.
     pub(super) fn resolve_for(&mut self, id: u32, name: &str) -> (Vec<String>, u64) {
-        let Some(host) = self.host_of_task(id) else { return (Vec::new(), STEP_US) };
-        let mut addresses = match self.net.all_addresses(host, name) {
+        let Some(host) = self.cluster().host_of_task(self.runtime.clients(), id) else {
+            return (Vec::new(), STEP_US);
+        };
+        let mut addresses = match self.hosts().net.all_addresses(host, name) {
             Ok(addresses) => addresses,
             Err(LookupError::Hangs) => return (Vec::new(), TIMEOUT_US),
             Err(_) => Vec::new(),
         };
         // CoreDNS shuffles its replies.
         if let count @ 2.. = addresses.len() {
-            addresses.rotate_left(self.s.rng.below(count as u64) as usize);
+            addresses.rotate_left(self.hosts_mut().s.rng.below(count as u64) as usize);
         }
         (addresses, STEP_US)
     }
@@ -55,11 +63,14 @@ impl World {
     pub(super) fn connect_task(&mut self, id: u32, host: &str, port: u16) -> Result<(), (String, u64)> {
         self.disconnect_task(id);
         let (addresses, delay_us) = self.resolve_for(id, host);
-        let (Some(ip), Some(from)) = (addresses.first(), self.host_of_task(id)) else {
+        let (Some(ip), Some(from)) =
+            (addresses.first(), self.cluster().host_of_task(self.runtime.clients(), id))
+        else {
             return Err(("Name or service not known".to_owned(), delay_us));
         };
         let owner = Owner::Task { id, is_loopback: is_loopback(ip) };
-        let conn = self.net.connect(&mut self.s, from, owner, ip, port);
+        let Hosts { net, s, .. } = self.hosts_mut();
+        let conn = net.connect(s, from, owner, ip, port);
         self.task(id).into_iter().for_each(|task| task.conn = Some((conn, Decoder::new())));
         Ok(())
     }
@@ -69,7 +80,8 @@ impl World {
         let Some(conn) = self.task(id).and_then(|task| Some(task.conn.as_ref()?.0)) else { return false };
         let mut bytes = Vec::new();
         encode_command(&mut bytes, args);
-        self.net.send(&mut self.s, conn, 0, bytes);
+        let Hosts { net, s, .. } = self.hosts_mut();
+        net.send(s, conn, 0, bytes);
         true
     }
 
@@ -80,7 +92,7 @@ impl World {
 
     /// The network tells a task something about its connection.
     #[inline(never)]
-    pub(crate) fn task_event(&mut self, id: u32, notice: &Notice) {
+    pub fn task_event(&mut self, id: u32, notice: &Notice) {
         let Some(task) = self.task(id) else { return };
         let is_waiting = matches!(task.wait, Wait::Connection | Wait::Reply | Wait::ClusterTool(_));
         let answer = match (notice, &mut task.conn) {

@@ -2,17 +2,43 @@
 //!
 //! The rules for a StatefulSet are those of Kubernetes. A Deployment replaces a pod in its slot, so it has no surge.
 
-use super::kubelet;
 use super::pod::Pod;
 use super::setup::{nodes_of, slot_name};
-use super::{Kind, Slot};
-use crate::sim::processes::nodes::NewNode;
-use crate::sim::processes::program::ProgramKind;
-use crate::sim::world::World;
+use super::{Kind, Kubernetes, Pods, Slot, kubelet};
+use crate::sim::model::op::NewNode;
+use crate::sim::model::program::ProgramKind;
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::{Update, Workload, suffix_of};
 
-impl World {
+impl Pods {
+    /// Returns true while the workloads of an earlier wave are not ready.
+    fn awaits_wave(&self, workload: &Workload) -> bool {
+        let all = &self.cluster().manifest.workloads;
+        let mut statuses = all.iter().zip(self.pod_workloads());
+        !self.cluster().has_settled
+            && statuses
+                .any(|(other, it)| other.wave < workload.wave && it.ready < it.wanted && it.succeeded == 0)
+    }
+
+    pub fn pods_are_settled(&self) -> bool {
+        let Some(cluster) = &self.cluster else { return true };
+        cluster.manifest.workloads.iter().zip(self.pod_workloads()).all(|(workload, status)| {
+            let updated = match workload.update {
+                Update::Rolling { partition, .. } => status.wanted.saturating_sub(partition),
+                Update::Recreate => status.wanted,
+                Update::OnDelete => 0,
+            };
+            match workload.kind {
+                Kind::Job => status.succeeded > 0,
+                _ => {
+                    status.pods == status.wanted && status.ready == status.wanted && status.updated >= updated
+                }
+            }
+        })
+    }
+}
+
+impl Kubernetes<'_> {
     /// Returns the slot of a pod, with its nodes. They are added if the world lacks them.
     pub(super) fn ensure_slot(&mut self, workload: &Workload, ordinal: u32) -> Result<usize, String> {
         let is_wanted = |slot: &Slot| slot.workload == workload.name && slot.ordinal == ordinal;
@@ -25,16 +51,16 @@ impl World {
         let mut nodes = Vec::new();
         for (container, name, conf) in nodes_of(workload, ordinal) {
             let (kind, port) = (ProgramKind::of_conf(&conf), ProgramKind::of_conf(&conf).ports(&conf));
-            let existing = self.node_index(&name).filter(|&node| !self.is_removed(node));
+            let existing = self.hosts().node_index(&name).filter(|&node| !self.hosts().is_removed(node));
             if existing.is_none() {
                 let (ip, conf) = (Some(self.fresh_address()), Some(conf));
                 let new = NewNode { name: name.clone(), ip, conf, unstarted: true, ..NewNode::default() };
-                self.plan_node(&new)?;
-                self.add_node(&new);
+
+                self.runtime.add_node(&new)?;
             }
-            let node = self.node_named(&name)?;
+            let node = self.hosts().node_named(&name)?;
             let is_taken = self.cluster().slot_of_node(node).is_some();
-            let process = &mut self.procs[node as usize];
+            let process = &mut self.hosts_mut().procs[node as usize];
             if process.kind != kind || is_taken {
                 return Err(format!(
                     "{name} is the name of another node; rename the workload `{}`",
@@ -43,7 +69,7 @@ impl World {
             }
             (process.is_pod, process.ended_by) = (true, Some(kubelet::WAITS));
             process.port = port.map_or(0, |ports| ports.client);
-            self.net.hosts[node as usize].own_ports = vec![process.port];
+            self.hosts_mut().net.hosts[node as usize].own_ports = vec![process.port];
             nodes.push((container.name.clone(), node));
         }
         let slots = &mut self.cluster_mut().slots;
@@ -78,7 +104,7 @@ impl World {
         let versions: Vec<_> =
             nodes.iter().map(|(name, node)| (*node, image(name).map(|it| Image::of(it).version()))).collect();
         for (node, version) in versions {
-            self.procs[node as usize].image = version;
+            self.hosts_mut().procs[node as usize].image = version;
         }
     }
 
@@ -90,7 +116,7 @@ impl World {
                 return;
             }
         };
-        let (now_us, uid) = (self.s.now_us, self.cluster_mut().next_id());
+        let (now_us, uid) = (self.hosts().s.now_us, self.cluster_mut().next_id());
         let own = &mut self.cluster_mut().slots[slot];
         if !matches!(workload.update, Update::Rolling { partition, .. } if ordinal < partition) {
             own.template = workload.template.clone();
@@ -119,7 +145,7 @@ impl World {
         );
         own.pod = Some(Pod::new(uid, name, labels, own, now_us));
         self.note_images(slot);
-        for (claim, _) in self.claims_of(slot) {
+        for (claim, _) in self.cluster().claims_of(slot) {
             self.cluster_mut().deleted_claims.remove(&claim);
         }
         self.pods_changed();
@@ -136,7 +162,7 @@ impl World {
                 .collect();
             slots.sort_unstable();
             if slots.iter().all(|it| self.cluster().slots[it.1].generations == 0)
-                && self.awaits_wave(workload)
+                && self.runtime.pods().awaits_wave(workload)
             {
                 continue;
             }
@@ -145,15 +171,6 @@ impl World {
                 Kind::Job | Kind::Pod => self.reconcile_single(workload, slots.first().map(|it| it.1)),
             }
         }
-    }
-
-    /// Returns true while the workloads of an earlier wave are not ready.
-    fn awaits_wave(&self, workload: &Workload) -> bool {
-        let all = &self.cluster().manifest.workloads;
-        let mut statuses = all.iter().zip(self.pod_workloads());
-        !self.cluster().has_settled
-            && statuses
-                .any(|(other, it)| other.wave < workload.wave && it.ready < it.wanted && it.succeeded == 0)
     }
 
     /// A Job replaces a pod that has failed, after a back-off. Nothing replaces a bare pod.
@@ -193,7 +210,7 @@ impl World {
     /// `slots` are the ordinals and numbers of its slots, in order.
     fn reconcile_replicas(&mut self, workload: &Workload, slots: &[(u32, usize)]) {
         let (wanted, excess) = slots.split_at(slots.partition_point(|it| it.0 < workload.replicas));
-        let is_old = |world: &World, slot: usize| {
+        let is_old = |world: &Self, slot: usize| {
             world.pod(slot).is_some_and(|pod| pod.template.revision != workload.template.revision)
         };
         if workload.update == Update::Recreate && slots.iter().any(|it| is_old(self, it.1)) {
@@ -249,28 +266,9 @@ impl World {
         }
         self.detach_claims(slot);
         for (_, node) in std::mem::take(&mut self.cluster_mut().slots[slot].nodes) {
-            self.procs[node as usize].is_pod = false;
-            self.remove_node(node);
+            self.hosts_mut().procs[node as usize].is_pod = false;
+            self.runtime.remove_node(node);
         }
         self.pods_changed();
-    }
-
-    /// Returns true if all pods are ready and up to date, and all Jobs have succeeded. Also true without pods.
-    #[doc(hidden)]
-    pub fn pods_are_settled(&self) -> bool {
-        let Some(cluster) = &*self.kubernetes else { return true };
-        cluster.manifest.workloads.iter().zip(self.pod_workloads()).all(|(workload, status)| {
-            let updated = match workload.update {
-                Update::Rolling { partition, .. } => status.wanted.saturating_sub(partition),
-                Update::Recreate => status.wanted,
-                Update::OnDelete => 0,
-            };
-            match workload.kind {
-                Kind::Job => status.succeeded > 0,
-                _ => {
-                    status.pods == status.wanted && status.ready == status.wanted && status.updated >= updated
-                }
-            }
-        })
     }
 }

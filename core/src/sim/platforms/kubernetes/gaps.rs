@@ -1,16 +1,16 @@
 //! Mistakes that show only once a pod runs, and that would not stop it here.
 
+use super::Kubernetes;
 use super::server::values_of;
 use super::tasks::Place;
-use crate::sim::clients::terminal::loopback::is_loopback;
-use crate::sim::world::World;
+use crate::sim::model::deployment::is_loopback;
 use vitrine_kubernetes::manifest::ServicePort;
 use vitrine_kubernetes::path::{is_system_folder, join};
 
 /// The default ports of a server and of a Sentinel.
 const DEFAULT_PORTS: [u16; 2] = [6379, 26379];
 
-impl World {
+impl Kubernetes<'_> {
     /// A node listens on all addresses and needs no folders, so settings that would stop a real server are gaps.
     pub(super) fn note_ignored_settings(
         &mut self,
@@ -27,7 +27,7 @@ impl World {
                 "A server binds only to loopback, so nothing outside of its pod can reach it.",
             );
         }
-        let own = self.names_of_pod(place.0).map(|it| it.0);
+        let own = self.cluster().names_of_pod(place.0).map(|it| it.0);
         if values_of(conf, "cluster-announce-hostname").last().is_some_and(|name| Some(name) == own)
             && values_of(conf, "cluster-preferred-endpoint-type").last().is_some_and(|it| it == "hostname")
         {
@@ -58,7 +58,7 @@ impl World {
 
     /// A node starts despite a line that it cannot use, such as an invalid `user`.
     pub(super) fn note_unusable_lines(&mut self, slot: usize, node: u32) {
-        let lines = self.node_at(node).into_iter().flat_map(|node| &node.config().missing);
+        let lines = self.hosts().node_at(node).into_iter().flat_map(|node| &node.config().missing);
         // Modules are an assumption.
         let reasons: Vec<&str> = lines.map(|it| it.why).filter(|why| !why.starts_with("modules")).collect();
         for why in reasons {
@@ -76,7 +76,7 @@ impl World {
     pub(super) fn note_closed_targets(&mut self) {
         let (cluster, mut gaps) = (self.cluster(), Vec::new());
         for (slot, pod) in cluster.pods().filter(|it| it.1.is_ready() && !it.1.is_terminating()) {
-            let processes = || cluster.slots[slot].nodes.iter().map(|it| &self.procs[it.1 as usize]);
+            let processes = || cluster.slots[slot].nodes.iter().map(|it| &self.hosts().procs[it.1 as usize]);
             if processes().next().is_none() || !processes().all(|it| it.life.has_process()) {
                 continue;
             }

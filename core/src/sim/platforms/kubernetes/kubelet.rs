@@ -1,13 +1,14 @@
 //! The life of a pod and of its containers: start, restart with back-off, and termination.
 
-use super::Kind;
 use super::pod::{Pod, Run, Stage, State, Stop};
 use super::probes::ProbeState;
 use super::scheduler::machine_name;
 use super::tasks::{Place, Purpose};
-use crate::sim::drivers::scenario::units::show_time;
-use crate::sim::machines::trace::Life;
-use crate::sim::world::World;
+use super::{Cluster, Kind, Kubernetes};
+use crate::sim::model::observation::Life;
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::processes::{faults, supervisor, zones};
+use crate::sim::support::units::show_time;
 use std::rc::Rc;
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::container::Task;
@@ -36,18 +37,20 @@ const DELETED: [&str; 2] =
 pub(super) const UNHEALTHY: [&str; 2] =
     ["was stopped by the kubelet after failed probes", "was killed by the kubelet after failed probes"];
 
-impl World {
+impl Cluster {
     pub(super) fn run(&self, (slot, at): Place) -> Option<&Run> {
         self.pod(slot)?.runs.get(at)
     }
 
+    pub(super) fn place_of_node(&self, node: u32) -> Option<Place> {
+        let slot = self.slot_of_node(node)?;
+        Some((slot, self.pod(slot)?.runs.iter().position(|run| run.node == Some(node))?))
+    }
+}
+
+impl Kubernetes<'_> {
     pub(super) fn run_mut(&mut self, (slot, at): Place) -> Option<&mut Run> {
         self.pod_mut(slot)?.runs.get_mut(at)
-    }
-
-    pub(super) fn place_of_node(&self, node: u32) -> Option<Place> {
-        let slot = self.cluster().slot_of_node(node)?;
-        Some((slot, self.pod(slot)?.runs.iter().position(|run| run.node == Some(node))?))
     }
 
     /// Records an event about a container. `{}` in the text stands for its name.
@@ -77,7 +80,7 @@ impl World {
                 Stage::Creating(_) | Stage::PowerLost => {}
             }
         }
-        let (now_us, Some(pod)) = (self.s.now_us, self.pod_mut(slot)) else { return };
+        let (now_us, Some(pod)) = (self.hosts().s.now_us, self.pod_mut(slot)) else { return };
         let is_ready =
             pod.stage == Stage::Running && containers.into_iter().all(|at| pod.runs[at].is_ready());
         if is_ready != pod.is_ready() {
@@ -97,7 +100,7 @@ impl World {
     }
 
     fn schedule(&mut self, slot: usize, has_told: bool) {
-        let machine = match self.choose_machine(slot) {
+        let machine = match self.cluster().choose_machine(slot) {
             Ok(machine) => machine,
             Err(_) if has_told => return,
             Err(why) => {
@@ -112,21 +115,22 @@ impl World {
             self.leave_machine(slot);
         }
         for (_, node) in nodes {
-            self.procs[node as usize].zone = self.zone_label(&machine_name(machine));
+            self.hosts_mut().procs[node as usize].zone =
+                zones::zone_label(self.hosts(), &machine_name(machine));
         }
         self.pod_event(
             (slot, None),
             "Scheduled",
             format!("Successfully assigned the pod to {}", machine_name(machine)),
         );
-        self.set_stage(slot, Stage::Creating(self.s.now_us + SANDBOX_US));
+        self.set_stage(slot, Stage::Creating(self.hosts().s.now_us + SANDBOX_US));
     }
 
     fn create_sandbox(&mut self, slot: usize) {
         let ip = self.assign_address(slot);
         let own = &self.cluster().slots[slot];
         if own.nodes.is_empty() && own.client.is_none() {
-            let client = self.add_plain_client(format!("job/{}", own.workload));
+            let client = self.runtime.add_plain_client(format!("job/{}", own.workload));
             self.cluster_mut().slots[slot].client = Some(client);
         }
         self.pod_event((slot, None), "SandboxCreated", format!("The pod has the address {ip}"));
@@ -137,11 +141,6 @@ impl World {
         self.set_stage(slot, Stage::Initializing(0));
     }
 
-    /// Returns true while the user decides when a node starts again: it has no power, or is in a `restart`, a `shutdown` or a timed fault.
-    fn is_held_down(&self, node: u32) -> bool {
-        self.procs[node as usize].life == Life::PowerLost || self.is_stopped_by_hand(node)
-    }
-
     fn advance_container(&mut self, place: Place) {
         let Some(&Run { state, stop, node, .. }) = self.run(place) else { return };
         match (state, stop) {
@@ -150,7 +149,10 @@ impl World {
                 let is_free =
                     |pod: &Pod| !pod.is_terminating() && !pod.runs.iter().any(|run| run.is_starting);
                 let may_start = self.pod(place.0).is_some_and(is_free);
-                if may_start && self.is_due(at_us) && !node.is_some_and(|node| self.is_held_down(node)) {
+                if may_start
+                    && self.is_due(at_us)
+                    && !node.is_some_and(|node| is_held_down(self.hosts(), node))
+                {
                     self.start_container(place);
                 }
             }
@@ -179,8 +181,10 @@ impl World {
     }
 
     fn start_container(&mut self, place: Place) {
-        let (now_us, log_lines, manifest) = (self.s.now_us, self.log_lines, self.cluster().manifest.clone());
-        let (Some(environment), Some(pod)) = (self.environment_of(place), self.pod_mut(place.0)) else {
+        let (now_us, log_lines, manifest) =
+            (self.hosts().s.now_us, self.hosts().log_lines, self.cluster().manifest.clone());
+        let (Some(environment), Some(pod)) = (self.cluster().environment_of(place), self.pod_mut(place.0))
+        else {
             return;
         };
         let template = pod.template.clone();
@@ -233,7 +237,7 @@ impl World {
         let container =
             self.pod(place.0).map(|pod| pod.container(place.1)).filter(|it| it.role != Role::Passive);
         let hook = container.and_then(|container| container.pre_stop.clone());
-        if kill_at_us <= self.s.now_us || !self.run_hook(place, hook.as_ref(), Purpose::PreStop) {
+        if kill_at_us <= self.hosts().s.now_us || !self.run_hook(place, hook.as_ref(), Purpose::PreStop) {
             self.signal_container(place);
         }
         self.pods_changed();
@@ -241,12 +245,12 @@ impl World {
 
     /// Sends SIGTERM to a container's first process.
     pub(super) fn signal_container(&mut self, place: Place) {
-        let now_us = self.s.now_us;
+        let now_us = self.hosts().s.now_us;
         let Some(Run { stop: Some(stop), node, forwards_signals, .. }) = self.run_mut(place) else { return };
         (stop.is_signalled, stop.kill_at_us) = (true, stop.kill_at_us.max(now_us + GRACE_US_MIN));
         let (node, forwards_signals) = (*node, *forwards_signals);
-        match node.filter(|&node| self.procs[node as usize].life.has_process()) {
-            Some(node) if forwards_signals => self.terminate(node, false),
+        match node.filter(|&node| self.hosts().procs[node as usize].life.has_process()) {
+            Some(node) if forwards_signals => self.runtime.terminate(node),
             Some(_) => self.container_event(
                 place,
                 "Killing",
@@ -262,8 +266,8 @@ impl World {
 
     /// Notes why a node's process is ending, if the kubelet is the reason.
     pub(super) fn explain_end(&mut self, node: u32) {
-        let stop = self.place_of_node(node).and_then(|place| self.run(place)?.stop);
-        let (now_us, process) = (self.s.now_us, &mut self.procs[node as usize]);
+        let stop = self.cluster().place_of_node(node).and_then(|place| self.run(place)?.stop);
+        let (now_us, process) = (self.hosts().s.now_us, &mut self.hosts_mut().procs[node as usize]);
         process.ended_by = stop.and_then(|stop| match process.life {
             Life::Exited { code: 0 } => Some(stop.words[0]),
             Life::Killed if stop.kill_at_us <= now_us => Some(stop.words[1]),
@@ -275,14 +279,14 @@ impl World {
     pub(super) fn end_container(&mut self, place @ (slot, at): Place, code: i32) {
         let Some(&Run { state: State::Running(since_us), node, .. }) = self.run(place) else { return };
         self.end_tasks(|task| task.place == Some(place));
-        if let Some(node) = node.filter(|&node| self.procs[node as usize].life.has_process()) {
-            self.end_process(node, Life::Killed);
+        if let Some(node) = node.filter(|&node| self.hosts().procs[node as usize].life.has_process()) {
+            self.runtime.kill(node);
             self.cluster_mut().ended.retain(|ended| ended.0 != node);
         }
         self.clear_container(place);
         let workload = self.cluster().manifest.workload(&self.cluster().slots[slot].workload);
         let retries = workload.filter(|it| it.kind == Kind::Job).map_or(u32::MAX, |job| job.retries);
-        let (now_us, Some(pod)) = (self.s.now_us, self.pod_mut(slot)) else { return };
+        let (now_us, Some(pod)) = (self.hosts().s.now_us, self.pod_mut(slot)) else { return };
         let (is_init, policy) = (at < pod.first_main(), pod.template.restart_policy.as_str());
         let restarts = !pod.is_terminating()
             && policy != "Never"
@@ -317,9 +321,10 @@ impl World {
 
     /// A node has lost power. If it was its pod's last one, the machine is gone for that pod.
     pub(super) fn container_lost_power(&mut self, node: u32) {
-        let Some(place @ (slot, _)) = self.place_of_node(node) else { return };
+        let Some(place @ (slot, _)) = self.cluster().place_of_node(node) else { return };
         self.end_container(place, 255);
-        let is_off = |it: &(String, u32)| it.1 == node || self.procs[it.1 as usize].life == Life::PowerLost;
+        let is_off =
+            |it: &(String, u32)| it.1 == node || self.hosts().procs[it.1 as usize].life == Life::PowerLost;
         if self.cluster().slots[slot].nodes.iter().all(is_off)
             && self.pod(slot).is_some_and(|it| it.machine.is_some())
         {
@@ -331,14 +336,14 @@ impl World {
     }
 
     /// Starts a node's container without back-off. After a power loss, the pod gets a new sandbox.
-    pub(super) fn start_container_by_hand(&mut self, node: u32) {
-        let Some(place @ (slot, _)) = self.place_of_node(node) else { return };
+    pub(super) fn start_container_manually(&mut self, node: u32) {
+        let Some(place @ (slot, _)) = self.cluster().place_of_node(node) else { return };
         if self.pod(slot).is_some_and(|pod| pod.stage == Stage::PowerLost) {
             self.release_address(slot);
-            self.set_stage(slot, Stage::Creating(self.s.now_us + SANDBOX_US));
+            self.set_stage(slot, Stage::Creating(self.hosts().s.now_us + SANDBOX_US));
             return self.update_machine_power(slot);
         }
-        if !self.procs[node as usize].life.has_process() {
+        if !self.hosts().procs[node as usize].life.has_process() {
             self.end_container(place, KILLED);
         }
         if let Some(Run { state: State::Waiting(at_us), .. }) = self.run_mut(place) {
@@ -348,7 +353,7 @@ impl World {
 
     /// Begins to delete a pod. A grace period of 0 also removes a pod whose machine is down.
     pub(super) fn begin_deletion(&mut self, slot: usize, grace_us: Option<u64>) {
-        let (now_us, Some(pod)) = (self.s.now_us, self.pod_mut(slot)) else { return };
+        let (now_us, Some(pod)) = (self.hosts().s.now_us, self.pod_mut(slot)) else { return };
         let deadline_us = now_us.saturating_add(grace_us.unwrap_or(pod.template.grace_us));
         if pod
             .deadline_us
@@ -376,12 +381,17 @@ impl World {
         own.pod = None;
         for (_, node) in own.nodes.clone() {
             // What kept the old pod down does not apply to the next one.
-            self.forget_downtime(&self.procs[node as usize].name.clone());
-            self.procs[node as usize].restart = None;
-            self.procs[node as usize].zone = None;
+            faults::forget_downtime(self.hosts_mut(), node);
+            self.hosts_mut().procs[node as usize].restart = None;
+            self.hosts_mut().procs[node as usize].zone = None;
             self.power_on(node);
         }
         self.delete_doomed_claims();
         self.pods_changed();
     }
+}
+
+/// Returns true while the user decides when a node starts again: it has no power, or is in a `restart`, a `shutdown` or a timed fault.
+fn is_held_down(hosts: &Hosts, node: u32) -> bool {
+    hosts.procs[node as usize].life == Life::PowerLost || supervisor::is_stopped_manually(hosts, node)
 }

@@ -25,7 +25,8 @@ mod view;
 mod volumes;
 
 pub use crate::sim::clients::terminal::shell::{ShellResult, is_kubectl};
-pub use crate::sim::compat::manifest::{ACCEPT_GAPS, Addresses, MARK, Options, accepts_gaps, carry};
+pub use crate::sim::compat::manifest::{ACCEPT_GAPS, MARK, accepts_gaps, carry};
+pub use crate::sim::model::deployment::{Addresses, Options};
 pub use vitrine_kubernetes::kubectl;
 pub use vitrine_kubernetes::manifest::{Kind, Manifest};
 pub use vitrine_kubernetes::status::{ContainerStatus, MachineStatus, PodEvent, PodStatus, WorkloadStatus};
@@ -33,11 +34,12 @@ pub use volumes::LINKS_PATH;
 
 use crate::host::LogLevel;
 use crate::sim::machines::queue::Ev;
-use crate::sim::machines::trace::Life;
-use crate::sim::model::fault::Action;
 use crate::sim::model::machine::MachinePart;
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::Action;
+use crate::sim::platforms::Runtime;
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::chunks::Chunks;
-use crate::sim::world::World;
 use pod::Pod;
 use std::rc::Rc;
 use tasks::Task;
@@ -119,7 +121,7 @@ pub(crate) struct Cluster {
     /// Whether all pods have been ready at once.
     has_settled: bool,
     /// When the timer in the queue goes off.
-    pub timer_us: Option<u64>,
+    timer_us: Option<u64>,
 }
 
 impl Cluster {
@@ -139,11 +141,6 @@ impl Cluster {
     fn slot_of_node(&self, node: u32) -> Option<usize> {
         self.slots.iter().position(|slot| slot.nodes.iter().any(|it| it.1 == node))
     }
-
-    /// About how many bytes a checkpoint takes for it.
-    pub fn weight(&self) -> usize {
-        (self.slots.len() * 2 + self.tasks.len()) << 10
-    }
 }
 
 fn remember(notes: &mut Rc<Vec<String>>, text: &str) -> bool {
@@ -154,17 +151,61 @@ fn remember(notes: &mut Rc<Vec<String>>, text: &str) -> bool {
     is_new
 }
 
-impl World {
+impl Cluster {
+    fn pod(&self, slot: usize) -> Option<&Pod> {
+        self.slots[slot].pod.as_ref()
+    }
+}
+
+/// The state of Kubernetes, if the world has a manifest.
+#[derive(Clone, Default)]
+pub(crate) struct Pods {
+    cluster: Option<Box<Cluster>>,
+}
+
+impl Pods {
+    pub fn cluster(&self) -> &Cluster {
+        self.cluster.as_deref().expect("only a world with pods gets here")
+    }
+
+    /// Returns about how many bytes a checkpoint takes for them.
+    pub fn weight(&self) -> usize {
+        self.cluster.as_ref().map_or(0, |cluster| (cluster.slots.len() * 2 + cluster.tasks.len()) << 10)
+    }
+
+    pub fn timer_us(&self) -> Option<u64> {
+        self.cluster.as_ref()?.timer_us
+    }
+}
+
+/// Changes the [`Cluster`] of a world, and its nodes with it.
+pub(crate) struct Kubernetes<'a> {
+    pub runtime: &'a mut dyn Runtime,
+}
+
+impl Kubernetes<'_> {
+    fn hosts(&self) -> &Hosts {
+        self.runtime.hosts()
+    }
+
+    fn hosts_mut(&mut self) -> &mut Hosts {
+        self.runtime.hosts_mut()
+    }
+
     fn cluster(&self) -> &Cluster {
-        self.kubernetes.as_deref().expect("only a world with pods gets here")
+        self.runtime.pods().cluster()
     }
 
     fn cluster_mut(&mut self) -> &mut Cluster {
-        self.kubernetes.as_deref_mut().expect("only a world with pods gets here")
+        self.runtime.pods_mut().cluster.as_deref_mut().expect("only a world with pods gets here")
     }
 
     fn pod(&self, slot: usize) -> Option<&Pod> {
-        self.cluster().slots[slot].pod.as_ref()
+        self.cluster().pod(slot)
+    }
+
+    fn run(&self, place: tasks::Place) -> Option<&pod::Run> {
+        self.cluster().run(place)
     }
 
     fn pod_mut(&mut self, slot: usize) -> Option<&mut Pod> {
@@ -173,16 +214,16 @@ impl World {
 
     /// Makes the timer go off no later than this.
     fn wake_pods_at(&mut self, at_us: u64) {
-        let at_us = at_us.max(self.s.now_us);
+        let at_us = at_us.max(self.hosts().s.now_us);
         if at_us != u64::MAX && self.cluster().timer_us.is_none_or(|set_us| at_us < set_us) {
             self.cluster_mut().timer_us = Some(at_us);
-            self.s.at(at_us, Ev::Pods);
+            self.hosts_mut().s.at(at_us, Ev::Pods);
         }
     }
 
     /// Returns true if an instant has come, and otherwise sets the timer for it.
     fn is_due(&mut self, at_us: u64) -> bool {
-        let is_due = at_us <= self.s.now_us;
+        let is_due = at_us <= self.hosts().s.now_us;
         if !is_due {
             self.wake_pods_at(at_us);
         }
@@ -197,8 +238,8 @@ impl World {
 
     /// The timer goes off. Returns false if it was moved.
     #[inline(never)]
-    pub(crate) fn wake_pods(&mut self) -> bool {
-        let now_us = self.s.now_us;
+    pub fn wake_pods(&mut self) -> bool {
+        let now_us = self.hosts().s.now_us;
         if self.cluster_mut().timer_us.take_if(|at_us| *at_us == now_us).is_none() {
             return false;
         }
@@ -207,14 +248,14 @@ impl World {
         }
         self.advance_tasks();
         for node in std::mem::take(&mut self.cluster_mut().started) {
-            self.start_container_by_hand(node);
+            self.start_container_manually(node);
         }
         (0..self.cluster().slots.len()).for_each(|slot| self.advance_pod(slot));
         self.reconcile();
         if std::mem::take(&mut self.cluster_mut().is_dirty) {
             self.publish_services();
             self.note_closed_targets();
-            self.cluster_mut().has_settled |= self.pods_are_settled();
+            self.cluster_mut().has_settled |= self.runtime.pods().pods_are_settled();
             self.form_pods();
         }
         true
@@ -222,16 +263,25 @@ impl World {
 
     /// The operator forms a cluster once its servers run.
     fn form_pods(&mut self) {
-        let Some(formation) = self.setup.formation.as_ref().filter(|_| self.former.is_none()) else { return };
-        if formation.shards.iter().flat_map(|shard| &shard.nodes).all(|name| self.node(name).is_some()) {
-            self.begin_formation(formation.clone());
+        let Some(formation) =
+            self.hosts().setup.formation.as_ref().filter(|_| self.runtime.clients().former.is_none())
+        else {
+            return;
+        };
+        if formation
+            .shards
+            .iter()
+            .flat_map(|shard| &shard.nodes)
+            .all(|name| self.hosts().node(name).is_some())
+        {
+            self.runtime.begin_formation(formation.clone());
         }
     }
 
     /// A pod's process has ended, or its host has lost power.
     #[inline(never)]
-    pub(crate) fn pod_process_ended(&mut self, node: u32) {
-        let life = self.procs[node as usize].life.clone();
+    pub fn pod_process_ended(&mut self, node: u32) {
+        let life = self.hosts().procs[node as usize].life.clone();
         self.explain_end(node);
         self.cluster_mut().ended.push((node, life));
         self.pods_changed();
@@ -239,17 +289,18 @@ impl World {
 
     /// A pod's node is started by hand, or by the end of a fault.
     #[inline(never)]
-    pub(crate) fn start_pod_process(&mut self, node: u32) {
+    pub fn start_pod_process(&mut self, node: u32) {
         self.power_on(node);
         self.cluster_mut().started.push(node);
         self.pods_changed();
     }
 
     fn power_on(&mut self, node: u32) {
-        self.net.set_power(&mut self.s, node, true);
-        if self.procs[node as usize].life == Life::PowerLost {
-            self.procs[node as usize].ended_by = Some(kubelet::WAITS);
-            self.set_life(node, Life::Exited { code: 0 });
+        let Hosts { net, s, .. } = self.hosts_mut();
+        net.set_power(s, node, true);
+        if self.hosts().procs[node as usize].life == Life::PowerLost {
+            self.hosts_mut().procs[node as usize].ended_by = Some(kubelet::WAITS);
+            self.hosts_mut().set_life(node, Life::Exited { code: 0 });
         }
     }
 
@@ -258,11 +309,11 @@ impl World {
         let Some(pod) = self.pod(slot).map(|pod| pod.name.clone()) else { return };
         if let Some(node) = node.or(self.cluster().slots[slot].nodes.first().map(|it| it.1)) {
             // No warning: the process's own last warning says why it has exited.
-            self.log(node, LogLevel::Notice, format!("{LOG_PREFIX}{text}"));
-            self.s.trace.cause = self.s.trace.last_id();
+            self.hosts_mut().log(node, LogLevel::Notice, format!("{LOG_PREFIX}{text}"));
+            self.hosts_mut().s.trace.cause = self.hosts().s.trace.last_id();
         }
         let is_warning = reason.starts_with("Failed") || ["Unhealthy", "BackOff"].contains(&reason);
-        let event = PodEvent { at_us: self.s.now_us, pod, reason, is_warning, text };
+        let event = PodEvent { at_us: self.hosts().s.now_us, pod, reason, is_warning, text };
         let events = &mut self.cluster_mut().events;
         if events.len() == EVENTS_MAX {
             events.drop_first();
@@ -276,36 +327,34 @@ impl World {
             self.pod_event((slot, None), "FailedSimulation", format!("Not simulated: {text}"));
         }
     }
+}
 
-    /// Refuses an action that the manifest would undo, or that has a kubectl command.
-    #[inline(never)]
-    pub(crate) fn check_for_pods(&self, action: &Action) -> Result<(), String> {
-        let is_pod = |name: &str| self.node_index(name).is_some_and(|node| self.procs[node as usize].is_pod);
-        let (node, remedy) = match action {
-            Action::WriteConf { node, .. } => match action.machine_change() {
-                Some((_, change)) if change.part() != MachinePart::Supervisor => return Ok(()),
-                Some(_) if node == crate::sim::model::machine::ALL_NODES => {
-                    return Err("the kubelet supervises pods; change the probes in the manifest".into());
-                }
-                Some(_) => (node, "change the probes in the manifest"),
-                None => (node, "change the manifest with `kubectl patch` or `kubectl apply`"),
-            },
-            Action::Restart { node, conf: Some(_), .. } => {
-                (node, "use `kubectl patch` or `kubectl set image`")
+/// Refuses an action that the manifest would undo, or that has a kubectl command.
+#[inline(never)]
+pub(crate) fn check_for_pods(hosts: &Hosts, action: &Action) -> Result<(), String> {
+    let is_pod = |name: &str| hosts.node_index(name).is_some_and(|node| hosts.procs[node as usize].is_pod);
+    let (node, remedy) = match action {
+        Action::WriteConf { node, .. } => match action.machine_change() {
+            Some((_, change)) if change.part() != MachinePart::Supervisor => return Ok(()),
+            Some(_) if node == crate::sim::model::machine::ALL_NODES => {
+                return Err("the kubelet supervises pods; change the probes in the manifest".into());
             }
-            Action::Readdress { node, .. } => (node, "`kubectl delete pod` gives it a new address"),
-            Action::RemoveNode { node } => (node, "use `kubectl scale`"),
-            Action::AddNode { node } if node.like.is_some() || node.conf.is_none() || is_pod(&node.name) => {
-                return Err(
-                    "pods come from the manifest; use `kubectl scale`, or give a new name and `conf`".into(),
-                );
-            }
-            Action::Zone { nodes, .. } => match nodes.iter().find(|node| is_pod(node)) {
-                Some(node) => (node, "its zone is its machine, and `kubectl drain` moves it"),
-                None => return Ok(()),
-            },
-            _ => return Ok(()),
-        };
-        if is_pod(node) { Err(format!("{node} runs in a pod; {remedy}")) } else { Ok(()) }
-    }
+            Some(_) => (node, "change the probes in the manifest"),
+            None => (node, "change the manifest with `kubectl patch` or `kubectl apply`"),
+        },
+        Action::Restart { node, conf: Some(_), .. } => (node, "use `kubectl patch` or `kubectl set image`"),
+        Action::Readdress { node, .. } => (node, "`kubectl delete pod` gives it a new address"),
+        Action::RemoveNode { node } => (node, "use `kubectl scale`"),
+        Action::AddNode { node } if node.like.is_some() || node.conf.is_none() || is_pod(&node.name) => {
+            return Err(
+                "pods come from the manifest; use `kubectl scale`, or give a new name and `conf`".into()
+            );
+        }
+        Action::Zone { nodes, .. } => match nodes.iter().find(|node| is_pod(node)) {
+            Some(node) => (node, "its zone is its machine, and `kubectl drain` moves it"),
+            None => return Ok(()),
+        },
+        _ => return Ok(()),
+    };
+    if is_pod(node) { Err(format!("{node} runs in a pod; {remedy}")) } else { Ok(()) }
 }

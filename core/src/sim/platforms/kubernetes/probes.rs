@@ -3,7 +3,7 @@
 use super::kubelet::UNHEALTHY;
 use super::pod::{Run, State};
 use super::tasks::{Place, Purpose};
-use crate::sim::world::World;
+use super::{Cluster, Kubernetes};
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::container::Task;
 use vitrine_kubernetes::manifest::{Container, Handler, Probe, Role, expand};
@@ -48,11 +48,13 @@ impl Run {
     }
 }
 
-impl World {
+impl Cluster {
     fn probe(&self, place: Place, kind: usize) -> Option<&Probe> {
         self.pod(place.0)?.container(place.1).probes[kind].as_ref()
     }
+}
 
+impl Kubernetes<'_> {
     /// Starts the probes that are due. Only the startup probe runs until it has passed, and only the readiness probe during a stop.
     pub(super) fn advance_probes(&mut self, place: Place, since_us: u64) {
         for kind in [STARTUP, LIVENESS, READINESS] {
@@ -62,7 +64,10 @@ impl World {
             if !is_active || probes[kind].is_running || !self.is_due(probes[kind].due_us) {
                 continue;
             }
-            let (now_us, Some(probe)) = (self.s.now_us, self.probe(place, kind).cloned()) else { continue };
+            let (now_us, Some(probe)) = (self.hosts().s.now_us, self.cluster().probe(place, kind).cloned())
+            else {
+                continue;
+            };
             let literals =
                 self.pod(place.0).map(|pod| pod.container(place.1).literal_variables()).unwrap_or_default();
             let Some(run) = self.run_mut(place) else { return };
@@ -85,7 +90,7 @@ impl World {
                 Handler::Tcp(port) => {
                     let port = self.pod(place.0).and_then(|pod| pod.template.port(port));
                     let nodes = self.cluster().slots[place.0].nodes.iter();
-                    let mut open = nodes.flat_map(|it| &self.net.hosts[it.1 as usize].ports);
+                    let mut open = nodes.flat_map(|it| &self.hosts().net.hosts[it.1 as usize].ports);
                     let result = open.any(|it| Some(it.0) == port).then_some(()).ok_or("connection refused");
                     self.end_probe(place, kind, result);
                 }
@@ -95,7 +100,7 @@ impl World {
     }
 
     pub(super) fn end_probe(&mut self, place: Place, kind: usize, result: Result<(), &str>) {
-        let Some(&Probe { successes, failures, .. }) = self.probe(place, kind) else { return };
+        let Some(&Probe { successes, failures, .. }) = self.cluster().probe(place, kind) else { return };
         let Some(state) = self.run_mut(place).map(|run| &mut run.probes[kind]) else { return };
         let (passed, due_us) = (result.is_ok(), state.due_us);
         let counts = passed != state.passes || kind == STARTUP;
@@ -126,6 +131,6 @@ impl World {
     /// Stops a container after a failed probe or postStart hook. Its restart policy then applies.
     pub(super) fn restart_unhealthy(&mut self, place: Place) {
         let grace_us = self.pod(place.0).map_or(0, |pod| pod.template.grace_us);
-        self.stop_container(place, self.s.now_us + grace_us, UNHEALTHY);
+        self.stop_container(place, self.hosts().s.now_us + grace_us, UNHEALTHY);
     }
 }

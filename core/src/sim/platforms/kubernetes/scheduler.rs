@@ -1,9 +1,9 @@
 //! Where a pod runs, which address it gets, and whether it may be evicted.
 
-use super::Addresses;
 use super::pod::Stage;
 use super::setup::pod_address;
-use crate::sim::world::World;
+use super::{Cluster, Kubernetes};
+use crate::sim::model::deployment::Addresses;
 
 /// One in this many recreated pods gets a free address of another pod, unless the scenario says otherwise.
 const REUSE_ODDS: u64 = 4;
@@ -16,23 +16,9 @@ pub(super) fn machine_address(machine: usize) -> String {
     format!("192.168.{}.{}", machine / 200, machine % 200 + 11)
 }
 
-impl World {
+impl Cluster {
     pub(super) fn machine_has_power(&self, machine: usize) -> bool {
-        !self.cluster().powerless.contains(&machine)
-    }
-
-    /// A pod has lost power, or has got it back. A machine has none once all its pods with nodes have none.
-    pub(super) fn update_machine_power(&mut self, slot: usize) {
-        let Some(machine) = self.pod(slot).and_then(|pod| pod.machine) else { return };
-        let cluster = self.cluster_mut();
-        let is_there = |it: &(usize, &super::Pod)| {
-            it.1.machine == Some(machine) && !cluster.slots[it.0].nodes.is_empty()
-        };
-        if cluster.pods().filter(is_there).all(|it| it.1.stage == Stage::PowerLost) {
-            cluster.powerless.insert(machine);
-        } else {
-            cluster.powerless.remove(&machine);
-        }
+        !self.powerless.contains(&machine)
     }
 
     /// Picks the machine with the fewest pods of the same workload, as the default scheduler tends to.
@@ -40,7 +26,7 @@ impl World {
     /// # Errors
     /// The scheduler's message.
     pub(super) fn choose_machine(&self, slot: usize) -> Result<usize, String> {
-        let cluster = self.cluster();
+        let cluster = self;
         let (own, pod) = (&cluster.slots[slot], self.pod(slot).ok_or("")?);
         let on =
             |machine| cluster.pods().filter(move |it| it.1.machine == Some(machine) && !it.1.has_finished());
@@ -67,68 +53,9 @@ impl World {
         })
     }
 
-    /// Returns an address that no pod has had.
-    pub(super) fn fresh_address(&mut self) -> String {
-        loop {
-            let cluster = self.cluster_mut();
-            let ip = pod_address(cluster.addresses);
-            cluster.addresses += 1;
-            let is_known = |node: &crate::sim::compat::setup::NodeSetup| node.ip == ip;
-            if self.net.resolve(&ip).is_none() && !self.setup.nodes.iter().any(is_known) {
-                return ip;
-            }
-        }
-    }
-
-    /// Gives a pod its address. The first pod of a slot has that of the setup.
-    pub(super) fn assign_address(&mut self, slot: usize) -> String {
-        let own = &mut self.cluster_mut().slots[slot];
-        let is_first = !std::mem::replace(&mut own.has_used_address, true);
-        let Some(node) = own.nodes.first().map(|it| it.1) else { return self.fresh_address() };
-        let reuses = match self.cluster().options.addresses {
-            _ if is_first => false,
-            Addresses::Mixed => self.s.rng.below(REUSE_ODDS) == 0,
-            addresses => addresses == Addresses::Reused,
-        };
-        let free = self.cluster().freed.iter().position(|it| it.1 != slot).filter(|_| reuses);
-        let ip = match free.map(|at| self.cluster_mut().freed.remove(at)) {
-            Some((ip, other)) => {
-                // Nodes keep their address while they have no pod.
-                let nodes = &self.cluster().slots[other].nodes;
-                if nodes.iter().any(|it| self.procs[it.1 as usize].ip == ip) {
-                    let spare = self.fresh_address();
-                    self.move_slot(other, &spare);
-                }
-                ip
-            }
-            None if is_first => self.procs[node as usize].ip.clone(),
-            None => self.fresh_address(),
-        };
-        self.move_slot(slot, &ip);
-        ip
-    }
-
-    fn move_slot(&mut self, slot: usize, ip: &str) {
-        for (_, node) in self.cluster().slots[slot].nodes.clone() {
-            if self.procs[node as usize].ip != ip {
-                self.readdress(node, ip.to_owned());
-            }
-        }
-    }
-
-    /// A pod's sandbox is gone, so another pod may get its address.
-    pub(super) fn release_address(&mut self, slot: usize) {
-        let Some(ip) = self.pod_mut(slot).and_then(|pod| pod.ip.take()) else { return };
-        let cluster = self.cluster_mut();
-        if cluster.freed.len() > cluster.slots.len() {
-            cluster.freed.remove(0);
-        }
-        cluster.freed.push((ip, slot));
-    }
-
     /// Returns the disruption budget that forbids the eviction of a pod now.
     pub(super) fn blocking_budget(&self, slot: usize) -> Option<String> {
-        let (cluster, pod) = (self.cluster(), self.pod(slot)?);
+        let (cluster, pod) = (self, self.pod(slot)?);
         if pod.is_terminating() || pod.stage != Stage::Running {
             return None;
         }
@@ -146,5 +73,80 @@ impl World {
         };
         // The API server refuses to evict a pod that has several budgets.
         (!is_allowed || budgets.next().is_some()).then(|| first.name.clone())
+    }
+}
+
+impl Kubernetes<'_> {
+    /// A pod has lost power, or has got it back. A machine has none once all its pods with nodes have none.
+    pub(super) fn update_machine_power(&mut self, slot: usize) {
+        let Some(machine) = self.pod(slot).and_then(|pod| pod.machine) else { return };
+        let cluster = self.cluster_mut();
+        let is_there = |it: &(usize, &super::Pod)| {
+            it.1.machine == Some(machine) && !cluster.slots[it.0].nodes.is_empty()
+        };
+        if cluster.pods().filter(is_there).all(|it| it.1.stage == Stage::PowerLost) {
+            cluster.powerless.insert(machine);
+        } else {
+            cluster.powerless.remove(&machine);
+        }
+    }
+
+    /// Returns an address that no pod has had.
+    pub(super) fn fresh_address(&mut self) -> String {
+        loop {
+            let cluster = self.cluster_mut();
+            let ip = pod_address(cluster.addresses);
+            cluster.addresses += 1;
+            let is_known = |node: &crate::sim::compat::setup::NodeSetup| node.ip == ip;
+            if self.hosts().net.resolve(&ip).is_none() && !self.hosts().setup.nodes.iter().any(is_known) {
+                return ip;
+            }
+        }
+    }
+
+    /// Gives a pod its address. The first pod of a slot has that of the setup.
+    pub(super) fn assign_address(&mut self, slot: usize) -> String {
+        let own = &mut self.cluster_mut().slots[slot];
+        let is_first = !std::mem::replace(&mut own.has_used_address, true);
+        let Some(node) = own.nodes.first().map(|it| it.1) else { return self.fresh_address() };
+        let reuses = match self.cluster().options.addresses {
+            _ if is_first => false,
+            Addresses::Mixed => self.hosts_mut().s.rng.below(REUSE_ODDS) == 0,
+            addresses => addresses == Addresses::Reused,
+        };
+        let free = self.cluster().freed.iter().position(|it| it.1 != slot).filter(|_| reuses);
+        let ip = match free.map(|at| self.cluster_mut().freed.remove(at)) {
+            Some((ip, other)) => {
+                // Nodes keep their address while they have no pod.
+                let nodes = &self.cluster().slots[other].nodes;
+                if nodes.iter().any(|it| self.hosts().procs[it.1 as usize].ip == ip) {
+                    let spare = self.fresh_address();
+                    self.move_slot(other, &spare);
+                }
+                ip
+            }
+            None if is_first => self.hosts().procs[node as usize].ip.clone(),
+            None => self.fresh_address(),
+        };
+        self.move_slot(slot, &ip);
+        ip
+    }
+
+    fn move_slot(&mut self, slot: usize, ip: &str) {
+        for (_, node) in self.cluster().slots[slot].nodes.clone() {
+            if self.hosts().procs[node as usize].ip != ip {
+                self.runtime.readdress(node, ip.to_owned());
+            }
+        }
+    }
+
+    /// A pod's sandbox is gone, so another pod may get its address.
+    pub(super) fn release_address(&mut self, slot: usize) {
+        let Some(ip) = self.pod_mut(slot).and_then(|pod| pod.ip.take()) else { return };
+        let cluster = self.cluster_mut();
+        if cluster.freed.len() > cluster.slots.len() {
+            cluster.freed.remove(0);
+        }
+        cluster.freed.push((ip, slot));
     }
 }

@@ -1,17 +1,17 @@
 //! What a container is given at its start, and how its script starts a node.
 
-use super::Kind;
 use super::kubelet::KILLED;
 use super::scheduler::{machine_address, machine_name};
 use super::services::service_address;
 use super::tasks::{Place, Wait};
+use super::{Cluster, Kind, Kubernetes};
 use crate::config::text::split_args;
 use crate::sim::compat::marks;
 use crate::sim::compat::sentinels::CONF_MARK;
 use crate::sim::compat::versions::marked;
-use crate::sim::machines::trace::Life;
-use crate::sim::processes::program::ProgramKind;
-use crate::sim::world::World;
+use crate::sim::model::observation::Life;
+use crate::sim::model::program::ProgramKind;
+use crate::sim::processes::faults;
 use std::rc::Rc;
 use vitrine_kubernetes::container::{Environment, Server};
 use vitrine_kubernetes::image::{Family, Image};
@@ -28,11 +28,11 @@ pub(super) fn values_of<'a>(conf: &'a str, directive: &'a str) -> impl Iterator<
     })
 }
 
-impl World {
+impl Cluster {
     /// A pod's host name, and the Service that is its subdomain.
     pub(super) fn names_of_pod(&self, slot: usize) -> Option<(String, String)> {
-        let (own, pod) = (&self.cluster().slots[slot], self.pod(slot)?);
-        Some(match self.cluster().manifest.workload(&own.workload) {
+        let (own, pod) = (&self.slots[slot], self.pod(slot)?);
+        Some(match self.manifest.workload(&own.workload) {
             Some(workload) if own.kind == Kind::StatefulSet => (pod.name.clone(), workload.service.clone()),
             _ if pod.template.hostname.is_empty() => (pod.name.clone(), String::new()),
             _ => (pod.template.hostname.clone(), pod.template.subdomain.clone()),
@@ -42,9 +42,7 @@ impl World {
     /// The variables that the kubelet sets for each Service with an address.
     fn service_variables(&self) -> Vec<(String, String)> {
         let mut variables = Vec::new();
-        for (at, service) in
-            self.cluster().manifest.services.iter().enumerate().filter(|it| !it.1.is_headless)
-        {
+        for (at, service) in self.manifest.services.iter().enumerate().filter(|it| !it.1.is_headless) {
             let (ip, Some(first)) = (service_address(at), service.ports.first()) else { continue };
             let mut set = |suffix: &str, value| {
                 variables
@@ -61,7 +59,7 @@ impl World {
     }
 
     pub(super) fn environment_of(&self, (slot, at): Place) -> Option<Environment> {
-        let (manifest, pod) = (&self.cluster().manifest, self.pod(slot)?);
+        let (manifest, pod) = (&self.manifest, self.pod(slot)?);
         let (container, ip, (hostname, subdomain)) =
             (pod.container(at), pod.ip.clone()?, self.names_of_pod(slot)?);
         let field = |path: &str| {
@@ -96,13 +94,16 @@ impl World {
             ip,
         })
     }
+}
 
+impl Kubernetes<'_> {
     /// A job starts a server, and waits for its end.
     pub(super) fn serve(&mut self, id: u32, place: Option<Place>, server: Server) {
         let kind = if server.is_sentinel { ProgramKind::Sentinel } else { ProgramKind::Redis };
-        let node =
-            place.and_then(|place| self.run(place)?.node).filter(|&it| self.procs[it as usize].kind == kind);
-        let is_free = |&node: &u32| !self.procs[node as usize].life.has_process();
+        let node = place
+            .and_then(|place| self.run(place)?.node)
+            .filter(|&it| self.hosts().procs[it as usize].kind == kind);
+        let is_free = |&node: &u32| !self.hosts().procs[node as usize].life.has_process();
         let (Some(place), Some(node)) = (place, node.filter(is_free)) else {
             let why = "A container starts a server that its command does not name, or several. Give each server a container.";
             place.iter().for_each(|place| self.pod_gap(place.0, why));
@@ -114,7 +115,7 @@ impl World {
         let image = Image::of(&container.image);
         let is_official = image.family() == Family::Official;
         let allows_channels = !image.is_valkey() && image.release().is_some_and(|release| release.0 == 6);
-        let (directives, comments) = self.added_conf(node);
+        let (directives, comments) = self.cluster().added_conf(self.hosts(), node);
         // A file that a server has rewritten has the marks of its last start.
         let own = marks::strip(server.conf.strip_prefix(CONF_MARK).unwrap_or(&server.conf));
         let mark = if server.is_sentinel { CONF_MARK } else { "" };
@@ -129,26 +130,28 @@ impl World {
         }
         self.note_ignored_settings(place, &conf, &folder, is_official);
         let conf = marked(&conf, version);
-        let mut machine = self.procs[node as usize].machine;
+        let mut machine = self.hosts().procs[node as usize].machine;
         if limit_bytes.is_some()
             && kind.holds_data()
             && machine.host.and_then(|it| it.limit_bytes) != limit_bytes
         {
             machine.host.get_or_insert_default().limit_bytes = limit_bytes;
-            self.set_machine(node, machine);
+            self.runtime.set_machine(node, machine);
         }
         self.mount_for_server(place, node, &conf, server.conf_path.as_deref(), &folder);
         // Workloads and panels read ports, passwords and the mode from the setup.
-        Rc::make_mut(&mut self.setup).nodes[node as usize].conf = machine.mark(&(conf + &comments));
+        Rc::make_mut(&mut self.hosts_mut().setup).nodes[node as usize].conf =
+            machine.mark(&(conf + &comments));
         self.run_mut(place).into_iter().for_each(|run| run.forwards_signals = server.gets_signals);
-        self.procs[node as usize].has_conf_file = server.conf_path.is_some();
+        self.hosts_mut().procs[node as usize].has_conf_file = server.conf_path.is_some();
         self.await_until(id, Wait::Server, u64::MAX);
-        self.forget_downtime(&self.procs[node as usize].name.clone());
-        let before = (self.procs[node as usize].ip.clone(), self.procs[node as usize].port);
-        self.start_with(node, None);
+        faults::forget_downtime(self.hosts_mut(), node);
+        let before = (self.hosts().procs[node as usize].ip.clone(), self.hosts().procs[node as usize].port);
+        self.runtime.start(node);
         self.note_unusable_lines(place.0, node);
-        self.move_terminals(&before, &(before.0.clone(), self.procs[node as usize].port));
-        if !self.procs[node as usize].life.has_process() {
+        let after = (before.0.clone(), self.hosts().procs[node as usize].port);
+        self.runtime.clients_mut().move_terminals(&before, &after);
+        if !self.hosts().procs[node as usize].life.has_process() {
             self.pod_process_ended(node);
         }
         self.pods_changed();
@@ -162,7 +165,7 @@ impl World {
             Life::Refused { .. } => 1,
             _ => KILLED,
         };
-        let Some(place) = self.place_of_node(node) else { return };
+        let Some(place) = self.cluster().place_of_node(node) else { return };
         self.run_mut(place).into_iter().for_each(|run| run.was_out_of_memory = life.memory_words().is_some());
         let mut tasks = self.cluster().tasks.iter();
         let waiting =

@@ -1,8 +1,9 @@
 //! Services: which names resolve, and which pods are behind each address.
 
 use super::pod::Pod;
+use super::{Cluster, Kubernetes};
 use crate::sim::machines::net::records::{PodHost, Records};
-use crate::sim::world::World;
+use crate::sim::processes::lookup;
 use std::rc::Rc;
 use vitrine_kubernetes::manifest::Service;
 use vitrine_kubernetes::status::ServiceStatus;
@@ -18,10 +19,10 @@ fn endpoint<'a>(service: &Service, pod: &'a Pod) -> Option<&'a String> {
     pod.ip.as_ref().filter(|_| is_published && service.selects(&pod.labels))
 }
 
-impl World {
+impl Cluster {
     /// The pods behind one port of a Service. Without a ready one, kube-proxy uses those that are terminating but still pass their probes.
     fn backends(&self, service: &Service, target: &str) -> Vec<(String, u16)> {
-        let pods = || self.cluster().pods().map(|it| it.1);
+        let pods = || self.pods().map(|it| it.1);
         let ready: Vec<_> = pods()
             .filter_map(|it| Some((endpoint(service, it)?.clone(), it.template.port(target)?)))
             .collect();
@@ -38,7 +39,7 @@ impl World {
             ip: (!service.is_headless).then(|| service_address(at)),
             endpoints: service.ports.iter().flat_map(|port| self.backends(service, &port.target)).collect(),
         };
-        self.cluster().manifest.services.iter().enumerate().map(status).collect()
+        self.manifest.services.iter().enumerate().map(status).collect()
     }
 
     /// Whether clients reach a pod. They use a Service with an address if it has one, or else a headless one, or else its own address.
@@ -50,7 +51,7 @@ impl World {
             (service.selects(&pod.labels) || service.selects(&pod.template.labels))
                 && (service.is_headless || has_port)
         };
-        let services = || self.cluster().manifest.services.iter().filter(leads_there);
+        let services = || self.manifest.services.iter().filter(leads_there);
         let is_behind = |service: &Service| {
             let mut backends = service.ports.iter().flat_map(|port| self.backends(service, &port.target));
             backends.any(|backend| backend.1 == port && Some(backend.0) == pod.ip)
@@ -60,7 +61,9 @@ impl World {
             false => services().next().is_none() || services().any(|it| endpoint(it, pod).is_some()),
         }
     }
+}
 
+impl Kubernetes<'_> {
     /// Gives the network the current names and endpoints.
     pub(super) fn publish_services(&mut self) {
         let cluster = self.cluster();
@@ -72,15 +75,19 @@ impl World {
                 false => vec![ip.clone()],
             };
             // CoreDNS shuffles its replies, and a server takes the first address. So that must not always be pod 0's.
-            let turn = cluster.pods().fold(self.setup.seed, |sum, it| sum.wrapping_add(it.1.uid.into()));
+            let turn =
+                cluster.pods().fold(self.hosts().setup.seed, |sum, it| sum.wrapping_add(it.1.uid.into()));
             let by = turn % addresses.len().max(1) as u64;
             addresses.rotate_left(by as usize);
             for port in service.ports.iter().filter(|_| !service.is_headless) {
-                records.proxies.insert((ip.clone(), port.port), self.backends(service, &port.target));
+                records
+                    .proxies
+                    .insert((ip.clone(), port.port), self.cluster().backends(service, &port.target));
             }
             let mut selected = cluster.slots.iter().filter(|slot| service.selects(&slot.template.labels));
-            let first =
-                selected.find_map(|slot| slot.nodes.first()).map(|it| self.procs[it.1 as usize].ip.clone());
+            let first = selected
+                .find_map(|slot| slot.nodes.first())
+                .map(|it| self.hosts().procs[it.1 as usize].ip.clone());
             records.meant.insert(service.name.clone(), first.unwrap_or(ip));
             records.published.insert(service.name.clone(), addresses);
         }
@@ -89,15 +96,16 @@ impl World {
                 .nodes
                 .iter()
                 .map(|it| it.1)
-                .chain(own.client.map(|it| self.clients[it as usize].link.host));
-            let (hostname, subdomain) = self.names_of_pod(slot).unwrap_or_else(|| {
+                .chain(own.client.map(|it| self.runtime.clients().all[it as usize].link.host));
+            let (hostname, subdomain) = self.cluster().names_of_pod(slot).unwrap_or_else(|| {
                 let service = cluster.manifest.workload(&own.workload).map(|it| it.service.clone());
                 (format!("{}-{}", own.workload, own.ordinal), service.unwrap_or_default())
             });
             let (key, pod) = (format!("{hostname}.{subdomain}"), own.pod.as_ref());
-            for host in hosts.map(|host| &self.net.hosts[host as usize]) {
+            for host in hosts.map(|host| &self.hosts().net.hosts[host as usize]) {
                 let port = host.own_ports.first().copied().unwrap_or_default();
-                let is_served = pod.is_some_and(|pod| pod.ip.is_some() && self.is_served(pod, port));
+                let is_served =
+                    pod.is_some_and(|pod| pod.ip.is_some() && self.cluster().is_served(pod, port));
                 let entry = PodHost {
                     own_names: [hostname.clone(), format!("{key}.{}.svc.cluster.local", records.namespace)],
                     ip: host.ip.clone(),
@@ -111,9 +119,9 @@ impl World {
             let ip = service.zip(pod).and_then(|(service, pod)| endpoint(service, pod));
             records.published.extend(ip.map(|ip| (key, vec![ip.clone()])));
         }
-        if self.net.dns.records.as_deref() != Some(&records) {
-            self.net.dns.records = Some(Rc::new(records));
-            self.settle_dns();
+        if self.hosts().net.dns.records.as_deref() != Some(&records) {
+            self.hosts_mut().net.dns.records = Some(Rc::new(records));
+            lookup::recompute_dns(self.hosts_mut());
         }
     }
 }

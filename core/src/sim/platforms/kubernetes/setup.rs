@@ -2,13 +2,15 @@
 //!
 //! A pod's own configuration comes from its start script. Any directive that its node has in the setup is added to that, like an argument.
 
-use super::{Cluster, Manifest};
-use crate::sim::compat::manifest::{Addresses, Options, carry, without_manifest};
+use super::volumes::data_folder;
+use super::{Cluster, Kubernetes, Manifest, Pods};
+use crate::sim::compat::manifest::{carry, without_manifest};
 use crate::sim::compat::marks;
 use crate::sim::compat::sentinels::CONF_MARK;
 use crate::sim::compat::setup::{NodeSetup, Setup};
-use crate::sim::processes::program::ProgramKind;
-use crate::sim::world::World;
+use crate::sim::model::deployment::{Addresses, Options};
+use crate::sim::model::program::ProgramKind;
+use crate::sim::processes::hosts::Hosts;
 use std::rc::Rc;
 use vitrine_collections::OrderBy;
 use vitrine_kubernetes::manifest::{Container, Kind, Role, Workload, write_objects};
@@ -92,18 +94,62 @@ impl Setup {
     }
 }
 
-impl World {
+impl Pods {
+    /// Makes a setup with the current nodes carry the current manifest, in place of what their pods have written.
+    #[inline(never)]
+    pub fn put_manifest_into(&self, hosts: &Hosts, setup: &mut Setup) {
+        for node in &mut setup.nodes {
+            let Some(index) = hosts.node_index(&node.name).filter(|&it| hosts.procs[it as usize].is_pod)
+            else {
+                continue;
+            };
+            let (process, (directives, comments)) =
+                (&hosts.procs[index as usize], self.cluster().added_conf(hosts, index));
+            let mark = if process.kind == ProgramKind::Sentinel { CONF_MARK } else { "" };
+            node.conf = process.machine.mark(&format!("{mark}port {}\n{directives}{comments}", process.port));
+        }
+        if let Some(first) = setup.nodes.first_mut() {
+            first.conf += &carry(&self.manifest_text().unwrap_or_default(), self.cluster().options);
+        }
+    }
+
+    pub fn choose_pod_addresses(&mut self, addresses: Addresses) -> bool {
+        let open = self.cluster.as_mut().filter(|it| it.options.addresses == Addresses::Mixed);
+        open.map(|cluster| cluster.options.addresses = addresses).is_some()
+    }
+
+    pub fn manifest_text(&self) -> Option<String> {
+        let cluster = self.cluster.as_ref()?;
+        Some(cluster.text.as_deref().map_or_else(|| write_objects(&cluster.manifest.objects), str::to_owned))
+    }
+}
+
+impl Cluster {
+    /// What the first setup adds to the configuration of a pod's node: directives, and comments. Later pods are like the first.
+    pub(super) fn added_conf(&self, hosts: &Hosts, node: u32) -> (String, String) {
+        let cluster = self;
+        let first_of_kind = cluster.slot_of_node(node).and_then(|slot| {
+            let slot = &cluster.slots[slot];
+            let first = cluster.slots.iter().find(|other| other.workload == slot.workload)?;
+            first.nodes.get(slot.nodes.iter().position(|it| it.1 == node)?).map(|it| it.1)
+        });
+        let conf = |node: u32| Some(additions(&hosts.origin.setup.nodes.get(node as usize)?.conf));
+        conf(node).or_else(|| Some((conf(first_of_kind?)?.0, String::new()))).unwrap_or_default()
+    }
+}
+
+impl Kubernetes<'_> {
     /// Creates the state of Kubernetes if the setup has a manifest. The nodes exist, and none has started.
     #[inline(never)]
-    pub(crate) fn begin_pods(&mut self) -> Result<(), String> {
-        let Some((text, options)) = self.setup.manifest() else { return Ok(()) };
+    pub fn begin_pods(&mut self) -> Result<(), String> {
+        let Some((text, options)) = self.hosts().setup.manifest() else { return Ok(()) };
         let manifest = Rc::new(Manifest::parse(&text)?);
         let apart = manifest
             .workloads
             .iter()
             .filter(|it| it.template.avoids.iter().any(|own| own.matches(&it.template.labels)));
         let needed = apart.map(|workload| workload.replicas as usize + 1).max().unwrap_or(0).max(3);
-        *self.kubernetes = Some(Box::new(Cluster {
+        self.runtime.pods_mut().cluster = Some(Box::new(Cluster {
             manifest: manifest.clone(),
             text: Some(text.into()),
             options,
@@ -128,11 +174,13 @@ impl World {
             has_settled: false,
             timer_us: None,
         }));
-        let have_run = (0..self.procs.len() as u32).any(|node| self.data_folder(node).is_some());
+        let have_run =
+            (0..self.hosts().procs.len() as u32).any(|node| data_folder(self.hosts(), node).is_some());
         for workload in &manifest.workloads {
             // A workload that was scaled to 0 keeps its nodes, for their claims.
-            let is_kept =
-                |world: &World, at| world.node_index(&slot_name(workload.kind, &workload.name, at)).is_some();
+            let is_kept = |world: &Self, at| {
+                world.hosts().node_index(&slot_name(workload.kind, &workload.name, at)).is_some()
+            };
             let mut ordinal = 0;
             while ordinal < workload.replicas
                 || workload.replicas == 0 && workload.kind != Kind::Pod && is_kept(self, ordinal)
@@ -147,54 +195,11 @@ impl World {
                 ordinal += 1;
             }
         }
-        Rc::make_mut(&mut self.setup)
+        Rc::make_mut(&mut self.hosts_mut().setup)
             .nodes
             .iter_mut()
             .for_each(|node| node.conf = without_manifest(&node.conf));
         self.pods_changed();
         Ok(())
-    }
-
-    /// What the first setup adds to the configuration of a pod's node: directives, and comments. Later pods are like the first.
-    pub(super) fn added_conf(&self, node: u32) -> (String, String) {
-        let cluster = self.cluster();
-        let first_of_kind = cluster.slot_of_node(node).and_then(|slot| {
-            let slot = &cluster.slots[slot];
-            let first = cluster.slots.iter().find(|other| other.workload == slot.workload)?;
-            first.nodes.get(slot.nodes.iter().position(|it| it.1 == node)?).map(|it| it.1)
-        });
-        let conf = |node: u32| Some(additions(&self.origin.setup.nodes.get(node as usize)?.conf));
-        conf(node).or_else(|| Some((conf(first_of_kind?)?.0, String::new()))).unwrap_or_default()
-    }
-
-    /// Makes a setup with the current nodes carry the current manifest, in place of what their pods have written.
-    #[inline(never)]
-    pub(crate) fn put_manifest_into(&self, setup: &mut Setup) {
-        for node in &mut setup.nodes {
-            let Some(index) = self.node_index(&node.name).filter(|&it| self.procs[it as usize].is_pod) else {
-                continue;
-            };
-            let (process, (directives, comments)) = (&self.procs[index as usize], self.added_conf(index));
-            let mark = if process.kind == ProgramKind::Sentinel { CONF_MARK } else { "" };
-            node.conf = process.machine.mark(&format!("{mark}port {}\n{directives}{comments}", process.port));
-        }
-        if let Some(first) = setup.nodes.first_mut() {
-            first.conf += &carry(&self.manifest_text().unwrap_or_default(), self.cluster().options);
-        }
-    }
-
-    /// Decides which addresses pods get from now on, unless the setup has. Returns whether it did. This is no action, so a replay
-    /// needs the same choice in its setup.
-    #[doc(hidden)]
-    pub fn choose_pod_addresses(&mut self, addresses: Addresses) -> bool {
-        let open = self.kubernetes.as_mut().filter(|it| it.options.addresses == Addresses::Mixed);
-        open.map(|cluster| cluster.options.addresses = addresses).is_some()
-    }
-
-    /// The manifest as it is now. It is the original text until kubectl changes an object.
-    #[doc(hidden)]
-    pub fn manifest_text(&self) -> Option<String> {
-        let cluster = self.kubernetes.as_ref()?;
-        Some(cluster.text.as_deref().map_or_else(|| write_objects(&cluster.manifest.objects), str::to_owned))
     }
 }

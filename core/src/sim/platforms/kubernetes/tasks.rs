@@ -1,14 +1,13 @@
 //! Drives the jobs of containers and terminals: it executes their effects, and answers their requests.
 
 use super::cluster_tool::ClusterTool;
-use super::{UNSUPPORTED, remember};
+use super::{Cluster, Kubernetes, UNSUPPORTED, remember};
 use crate::host::{LogLevel, NetError};
 use crate::resp::Decoder;
 use crate::sim::clients::client::Kind;
 use crate::sim::clients::terminal::lost_words;
 use crate::sim::machines::queue::ConnRef;
 use crate::sim::processes::process::LOG_LINES_MAX;
-use crate::sim::world::World;
 use std::rc::Rc;
 use vitrine_kubernetes::container::{self, Answer, Effect, Files, Input, Job, Request};
 use vitrine_kubernetes::kubectl::{Exec, Kubectl, Next};
@@ -81,19 +80,25 @@ fn append(text: &mut String, more: &str) {
     }
 }
 
-impl World {
+impl Cluster {
+    fn has_forks(&self, id: u32) -> bool {
+        self.tasks.values().any(|task| matches!(task.purpose, Purpose::Fork(parent, _) if parent == id))
+    }
+}
+
+impl Kubernetes<'_> {
     pub(super) fn task(&mut self, id: u32) -> Option<&mut Task> {
         self.cluster_mut().tasks.get_mut(&id)
     }
 
     pub(super) fn spawn(&mut self, place: Option<Place>, purpose: Purpose, task: container::Task) {
         let environment = place.and_then(|place| self.run(place)).map(|run| run.environment.clone());
-        let job = Job::new(task, environment.unwrap_or_default(), self.s.rng.next_u64());
+        let job = Job::new(task, environment.unwrap_or_default(), self.hosts_mut().s.rng.next_u64());
         self.add_task(place, purpose, job);
     }
 
     fn add_task(&mut self, place: Option<Place>, purpose: Purpose, job: Job) {
-        let (id, due_us) = (self.cluster_mut().next_id(), self.s.now_us + STEP_US);
+        let (id, due_us) = (self.cluster_mut().next_id(), self.hosts().s.now_us + STEP_US);
         let (wait, files, unwritten) = (Wait::Answered(Answer::Done), Rc::default(), Default::default());
         let task = Task {
             job,
@@ -113,7 +118,7 @@ impl World {
 
     /// Runs a line of a terminal in the operator's shell. `None` interrupts the one that runs.
     #[inline(never)]
-    pub(crate) fn run_shell_line(&mut self, terminal: u32, line: Option<String>) {
+    pub fn run_shell_line(&mut self, terminal: u32, line: Option<String>) {
         let running =
             self.cluster().tasks.iter().find(|it| it.1.purpose == Purpose::Line(terminal)).map(|it| *it.0);
         running.into_iter().for_each(|id| drop(self.remove_task(id)));
@@ -157,7 +162,7 @@ impl World {
     }
 
     pub(super) fn answer_task(&mut self, id: u32, answer: Answer) {
-        self.await_until(id, Wait::Answered(answer), self.s.now_us + STEP_US);
+        self.await_until(id, Wait::Answered(answer), self.hosts().s.now_us + STEP_US);
     }
 
     /// The program that a task waits for has ended.
@@ -175,7 +180,7 @@ impl World {
     }
 
     pub(super) fn advance_tasks(&mut self) {
-        let now_us = self.s.now_us;
+        let now_us = self.hosts().s.now_us;
         let limit = |task: &Task| {
             if let Purpose::Probe { until_us, .. } = task.purpose { until_us } else { u64::MAX }
         };
@@ -217,7 +222,7 @@ impl World {
     fn resume_task(&mut self, id: u32, answer: Answer) {
         let Some(place) = self.task(id).map(|task| task.place) else { return };
         let (files, now_us, wall_us) =
-            (self.files_at(place), self.s.now_us, self.setup.wall_us + self.s.now_us);
+            (self.files_at(place), self.hosts().s.now_us, self.hosts().setup.wall_us + self.hosts().s.now_us);
         let Some(task) = self.task(id) else { return };
         if *task.files != files {
             task.files = Rc::new(files);
@@ -254,7 +259,7 @@ impl World {
     }
 
     fn begin_request(&mut self, id: u32, place: Option<Place>, request: Request) {
-        let now_us = self.s.now_us;
+        let now_us = self.hosts().s.now_us;
         let collects = !matches!(request, Request::Kubectl { is_direct: true, .. });
         self.task(id).into_iter().for_each(|task| task.collected = collects.then(Default::default));
         match request {
@@ -263,7 +268,8 @@ impl World {
             }
             Request::Resolve(name) => {
                 let (addresses, delay_us) = self.resolve_for(id, &name);
-                let qualified = self.net.dns.records.as_ref().map_or(name.clone(), |it| it.qualified(&name));
+                let qualified =
+                    self.hosts().net.dns.records.as_ref().map_or(name.clone(), |it| it.qualified(&name));
                 self.await_until(
                     id,
                     Wait::Answered(Answer::Addresses(addresses, qualified)),
@@ -282,7 +288,7 @@ impl World {
             Request::Serve(server) => self.serve(id, place, server),
             Request::Wait => {
                 self.await_until(id, Wait::Forks, u64::MAX);
-                self.look_at_forks(id, 0);
+                self.poll_forks(id, 0);
             }
             Request::Kubectl { args, input, .. } => {
                 self.poll_kubectl(id, Box::new(Kubectl::new(&args, input.clone())), input)
@@ -291,16 +297,9 @@ impl World {
         }
     }
 
-    fn has_forks(&self, id: u32) -> bool {
-        self.cluster()
-            .tasks
-            .values()
-            .any(|task| matches!(task.purpose, Purpose::Fork(parent, _) if parent == id))
-    }
-
     /// Ends a `wait` if the task has no background process left.
-    fn look_at_forks(&mut self, id: u32, status: i32) {
-        if !self.has_forks(id)
+    fn poll_forks(&mut self, id: u32, status: i32) {
+        if !self.cluster().has_forks(id)
             && self.cluster().tasks.get(&id).is_some_and(|task| matches!(task.wait, Wait::Forks))
         {
             self.program_exited(id, status);
@@ -309,7 +308,7 @@ impl World {
 
     fn finish_task(&mut self, id: u32, mut status: i32) {
         // A terminal's shell ends with its line, and would take its background jobs along.
-        if self.task(id).is_some_and(|task| task.place.is_none()) && self.has_forks(id) {
+        if self.task(id).is_some_and(|task| task.place.is_none()) && self.cluster().has_forks(id) {
             const WHY: &str = "A background job that outlasts its line is not simulated. End the line with `wait`, or remove the `&`.";
             self.cluster_mut().shell_gap.get_or_insert(WHY.into());
             self.print(id, 1, &format!("{WHY}\n"));
@@ -325,8 +324,8 @@ impl World {
         }
         let Some(Task { place, purpose, unwritten, .. }) = self.remove_task(id) else { return };
         match (purpose, place) {
-            (Purpose::Line(terminal), _) => self.end_shell_line(terminal, status),
-            (Purpose::Fork(parent, _), _) => self.look_at_forks(parent, status),
+            (Purpose::Line(terminal), _) => self.runtime.end_shell_line(terminal, status),
+            (Purpose::Fork(parent, _), _) => self.poll_forks(parent, status),
             (Purpose::Exec(caller), _) => self.end_exec(caller, status),
             (Purpose::Main, Some(place)) => self.end_container(place, status),
             (Purpose::Probe { kind, .. }, Some(place)) => {
@@ -370,8 +369,9 @@ impl World {
         match (task.purpose, task.place) {
             (Purpose::Exec(caller), _) => self.program_printed(caller, stream, text),
             (Purpose::Line(terminal), _) => {
-                let now_us = self.s.now_us;
-                if let Kind::Terminal(terminal) = &mut self.clients[terminal as usize].kind {
+                let now_us = self.hosts().s.now_us;
+                if let Kind::Terminal(terminal) = &mut self.runtime.clients_mut().all[terminal as usize].kind
+                {
                     terminal.shell_printed(now_us, stream == 1, text);
                 }
             }
@@ -388,10 +388,10 @@ impl World {
     fn log_output(&mut self, place: Place, line: &str) {
         let line = crate::sim::machines::trace::cut(line.to_owned());
         if let Some(node) = self.run(place).and_then(|run| run.node) {
-            return self.log(node, LogLevel::Notice, line);
+            return self.hosts_mut().log(node, LogLevel::Notice, line);
         }
-        self.log_lines += 1;
-        let entry = (self.log_lines, self.s.now_us, line);
+        self.hosts_mut().log_lines += 1;
+        let entry = (self.hosts().log_lines, self.hosts().s.now_us, line);
         let Some(run) = self.run_mut(place) else { return };
         if run.log.len() == LOG_LINES_MAX {
             run.log.drop_first();
@@ -408,10 +408,10 @@ impl World {
             Next::Sleep(us) => self.await_until(
                 id,
                 Wait::Kubectl(kubectl, input),
-                self.s.now_us.saturating_add(us.max(STEP_US)),
+                self.hosts().s.now_us.saturating_add(us.max(STEP_US)),
             ),
             Next::Exec(Exec { pod, container, command, passes_input, has_terminal }) => {
-                let place = self.place_named(&pod, &container);
+                let place = self.runtime.pods().place_named(&pod, &container);
                 let task =
                     container::Task::Exec { command, input: input.filter(|_| passes_input), has_terminal };
                 self.await_until(id, Wait::Exec, u64::MAX);

@@ -2,11 +2,8 @@
 
 use super::pod::{Pod, Stage, State};
 use super::scheduler::{machine_address, machine_name};
-use super::{
-    ContainerStatus, MachineStatus, Manifest, PodEvent, PodStatus, ShellResult, Slot, WorkloadStatus,
-};
-use crate::sim::clients::client::Kind;
-use crate::sim::world::World;
+use super::{ContainerStatus, MachineStatus, Manifest, PodEvent, PodStatus, Pods, Slot, WorkloadStatus};
+use crate::sim::processes::hosts::Hosts;
 use vitrine_collections::OrderBy;
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::manifest::{Source, Workload};
@@ -87,60 +84,46 @@ fn status_of(slot: &Slot, pod: &Pod) -> PodStatus {
     }
 }
 
-#[doc(hidden)]
-impl World {
-    /// Returns true if the world has a manifest.
+impl Pods {
     pub fn has_pods(&self) -> bool {
-        self.kubernetes.is_some()
+        self.cluster.is_some()
     }
 
-    /// Returns true if a node is a container of a pod, even while that pod is being replaced.
-    pub fn is_pod(&self, node: u32) -> bool {
-        self.procs.get(node as usize).is_some_and(|process| process.is_pod)
-    }
-
-    /// The objects as they are now.
     pub fn manifest(&self) -> Option<&Manifest> {
-        Some(&self.kubernetes.as_ref()?.manifest)
+        Some(&self.cluster.as_ref()?.manifest)
     }
 
-    /// The same objects. They are at another address after each change.
     pub fn shared_manifest(&self) -> Option<&std::rc::Rc<Manifest>> {
-        Some(&self.kubernetes.as_ref()?.manifest)
+        Some(&self.cluster.as_ref()?.manifest)
     }
 
-    /// Returns true until the pods have settled for the first time, but for no more than 10 minutes.
     #[inline(never)]
-    pub fn pods_are_starting(&self) -> bool {
-        let is_early = self.s.now_us - self.setup.start_us < STARTING_US_MAX;
-        is_early && self.kubernetes.as_ref().is_some_and(|cluster| !cluster.has_settled)
+    pub fn pods_are_starting(&self, hosts: &Hosts) -> bool {
+        let is_early = hosts.s.now_us - hosts.setup.start_us < STARTING_US_MAX;
+        is_early && self.cluster.as_ref().is_some_and(|cluster| !cluster.has_settled)
     }
 
-    /// All pods, by name.
     pub fn pods(&self) -> Vec<PodStatus> {
-        let slots = self.kubernetes.iter().flat_map(|cluster| &cluster.slots);
+        let slots = self.cluster.iter().flat_map(|cluster| &cluster.slots);
         let mut pods: Vec<_> = slots.filter_map(|slot| Some(status_of(slot, slot.pod.as_ref()?))).collect();
         pods.order_by(|a, b| a.name.cmp(&b.name));
         pods
     }
 
-    /// The pod that a node is in now.
     pub fn pod_of(&self, node: u32) -> Option<PodStatus> {
-        let cluster = self.kubernetes.as_ref()?;
+        let cluster = self.cluster.as_ref()?;
         let slot = &cluster.slots[cluster.slot_of_node(node)?];
         Some(status_of(slot, slot.pod.as_ref()?))
     }
 
-    /// The workload of a node, and the name of its container.
     pub fn workload_of(&self, node: u32) -> Option<(&Workload, &str)> {
-        let cluster = self.kubernetes.as_ref()?;
+        let cluster = self.cluster.as_ref()?;
         let slot = &cluster.slots[cluster.slot_of_node(node)?];
         Some((cluster.manifest.workload(&slot.workload)?, &slot.nodes.iter().find(|it| it.1 == node)?.0))
     }
 
-    /// The simulated workloads, in the order of the manifest.
     pub fn pod_workloads(&self) -> Vec<WorkloadStatus> {
-        let Some(cluster) = &*self.kubernetes else { return Vec::new() };
+        let Some(cluster) = &self.cluster else { return Vec::new() };
         let status = |workload: &Workload| {
             let count = |is_counted: &dyn Fn(&Pod) -> bool| {
                 cluster
@@ -168,52 +151,39 @@ impl World {
         cluster.manifest.workloads.iter().map(status).collect()
     }
 
-    /// The machines that pods can run on.
     pub fn pod_machines(&self) -> Vec<MachineStatus> {
-        let machines = self.kubernetes.iter().flat_map(|cluster| &cluster.cordoned).enumerate();
+        let machines = self.cluster.iter().flat_map(|cluster| &cluster.cordoned).enumerate();
         let status = |(at, &is_cordoned)| MachineStatus {
             name: machine_name(at),
             ip: machine_address(at),
             is_cordoned,
-            is_ready: self.machine_has_power(at),
+            is_ready: self.cluster().machine_has_power(at),
         };
         machines.map(status).collect()
     }
 
-    /// The latest events, oldest first.
     pub fn pod_events(&self) -> impl DoubleEndedIterator<Item = &PodEvent> {
-        self.kubernetes.iter().flat_map(|cluster| cluster.events.iter())
+        self.cluster.iter().flat_map(|cluster| cluster.events.iter())
     }
 
-    /// What the manifest lacks, and what its scripts have run so far that is not simulated. Each gap must prevent a pass.
     pub fn pod_gaps(&self) -> impl Iterator<Item = &String> {
-        self.kubernetes.iter().flat_map(|cluster| {
+        self.cluster.iter().flat_map(|cluster| {
             let known = &cluster.manifest.gaps;
             known.iter().chain(cluster.gaps.iter().filter(|gap| !known.contains(gap)))
         })
     }
 
-    /// The first gap and its remedy, unless the user has accepted the gaps.
-    pub fn open_pod_gap(&self) -> Option<String> {
+    pub fn open_pod_gap(&self, hosts: &Hosts) -> Option<String> {
         // Every scenario asks, and must not make the page load the code for pods.
-        self.kubernetes.as_ref()?;
-        let gap = self.pod_gaps().next().filter(|_| !self.first_setup().accepts_gaps())?;
+        self.cluster.as_ref()?;
+        let gap = self.pod_gaps().next().filter(|_| !hosts.origin.setup.accepts_gaps())?;
         Some(format!(
             "{gap} To accept what is not simulated, add the line `{}` to the manifest.",
             super::ACCEPT_GAPS
         ))
     }
 
-    /// What is modelled or left out, and does not prevent a pass.
     pub fn pod_assumptions(&self) -> impl Iterator<Item = &String> {
-        self.kubernetes.iter().flat_map(|it| it.manifest.assumptions.iter().chain(it.assumptions.iter()))
-    }
-
-    /// The result of the last kubectl line in a terminal. It is complete once the terminal is no longer busy.
-    pub fn shell_result(&self, terminal: u32) -> Option<&ShellResult> {
-        match &self.clients.get(terminal as usize)?.kind {
-            Kind::Terminal(terminal) => terminal.shell_result(),
-            _ => None,
-        }
+        self.cluster.iter().flat_map(|it| it.manifest.assumptions.iter().chain(it.assumptions.iter()))
     }
 }

@@ -9,12 +9,13 @@
 
 use super::server::values_of;
 use super::tasks::Place;
+use super::{Cluster, Kubernetes};
 use crate::persist::crc64::crc64;
 use crate::sim::compat::marks;
 use crate::sim::compat::sentinels::CONF_MARK;
-use crate::sim::compat::setup::CONF_PATH;
-use crate::sim::observers::ledger::End;
-use crate::sim::world::World;
+use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::processes::process::End;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_kubernetes::container::{File, Files};
@@ -68,43 +69,17 @@ fn as_file(path: &str, len: u64, read: impl FnOnce() -> Option<Vec<u8>>) -> File
     text.map_or(File::Opaque(len), |text| File::Text(text.into()))
 }
 
-impl World {
-    fn links(&self, node: u32) -> Vec<Link> {
-        let text = self.procs[node as usize].disk.read_file(LINKS_PATH).unwrap_or_default();
-        let link = |line: &str| {
-            let [path, location, checksum] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
-            Some(Link {
-                path: path.to_owned(),
-                location: location.to_owned(),
-                checksum: checksum.parse().ok()?,
-            })
-        };
-        String::from_utf8_lossy(&text).lines().filter_map(link).collect()
-    }
-
-    fn set_links(&mut self, node: u32, links: &[Link]) {
-        if self.links(node) != links {
-            let text: String =
-                links.iter().map(|it| format!("{}\t{}\t{}\n", it.path, it.location, it.checksum)).collect();
-            self.procs[node as usize].disk.preload(LINKS_PATH, text.as_bytes());
-            self.collect_changes(node);
-        }
-    }
-
-    pub(super) fn data_folder(&self, node: u32) -> Option<String> {
-        self.links(node).into_iter().find(|link| link.path.is_empty()).map(|link| link.location)
-    }
-
+impl Cluster {
     fn slot_nodes(&self, slot: usize) -> Vec<u32> {
-        self.cluster().slots[slot].nodes.iter().map(|it| it.1).collect()
+        self.slots[slot].nodes.iter().map(|it| it.1).collect()
     }
 
     /// The files on the disks of a pod, by location: the node, the path there, and the length.
-    fn stored_files(&self, slot: usize) -> OrdMap<String, (u32, String, u64)> {
+    fn stored_files(&self, hosts: &Hosts, slot: usize) -> OrdMap<String, (u32, String, u64)> {
         let mut files = OrdMap::new();
         for node in self.slot_nodes(slot) {
-            let folder = self.data_folder(node);
-            for (path, len) in self.procs[node as usize].disk.lengths() {
+            let folder = data_folder(hosts, node);
+            for (path, len) in hosts.procs[node as usize].disk.lengths() {
                 let is_location = [CLAIMS, HOST, EMPTY_DIRS].iter().any(|root| inside(path, root).is_some());
                 let location = match folder.as_ref().filter(|_| !path.starts_with('/')) {
                     Some(folder) => format!("{folder}/{path}"),
@@ -115,63 +90,6 @@ impl World {
             }
         }
         files
-    }
-
-    fn memory_of(&mut self, slot: Option<usize>) -> &mut OrdMap<String, Rc<[u8]>> {
-        let cluster = self.cluster_mut();
-        slot.map_or(&mut cluster.operator_files, |slot| &mut cluster.slots[slot].memory)
-    }
-
-    fn read_location(&mut self, slot: Option<usize>, location: &str) -> Option<Vec<u8>> {
-        let stored = slot.and_then(|slot| self.stored_files(slot).remove(location));
-        let stored = stored.and_then(|(node, path, _)| self.procs[node as usize].disk.read_file(&path));
-        stored.or_else(|| self.memory_of(slot).get(location).map(|bytes| bytes.to_vec()))
-    }
-
-    fn write_location(&mut self, slot: Option<usize>, location: &str, bytes: &[u8]) {
-        let nodes = slot.map(|slot| self.slot_nodes(slot)).unwrap_or_default();
-        let linked =
-            |&node: &u32| Some((node, inside(location, &self.data_folder(node)?)?.get(1..)?.to_owned()));
-        let is_durable = inside(location, CONTAINERS).or(inside(location, MEMORY)).is_none();
-        let first = nodes.first().filter(|_| is_durable).map(|&node| (node, location.to_owned()));
-        match nodes.iter().find_map(linked).or(first) {
-            Some((node, path)) => self.change_disk(node, End::Uploaded { path: path.clone() }, |disk, _| {
-                disk.preload(&path, bytes)
-            }),
-            None => drop(self.memory_of(slot).insert(location.to_owned(), bytes.into())),
-        }
-    }
-
-    /// Removes a file, or a folder with its files. `how` tells the ledger why; `None` is a script.
-    fn remove_location(&mut self, slot: Option<usize>, location: &str, how: Option<End>) {
-        self.memory_of(slot).retain(|path, _| inside(path, location).is_none());
-        let Some(slot) = slot else { return };
-        let files = self.stored_files(slot);
-        for node in self.slot_nodes(slot) {
-            let files = files.iter().filter(|it| it.1.0 == node && inside(it.0, location).is_some());
-            let paths: Vec<&String> = files.map(|it| &it.1.1).collect();
-            if let Some(&first) = paths.first() {
-                let how = how.clone().unwrap_or(End::Deleted { path: first.clone() });
-                self.change_disk(node, how, |disk, _| paths.iter().for_each(|path| disk.delete(path)));
-            }
-        }
-    }
-
-    /// Copies what the servers of a pod have written to their linked files back to the locations.
-    fn sync_links(&mut self, slot: usize) {
-        for node in self.slot_nodes(slot) {
-            let mut links = self.links(node);
-            for link in links.iter_mut().filter(|link| !link.path.is_empty()) {
-                let Some(text) = self.procs[node as usize].disk.read_file(&link.path).map(|it| unmarked(&it))
-                else {
-                    continue;
-                };
-                if std::mem::replace(&mut link.checksum, crc64(text.as_bytes())) != link.checksum {
-                    self.write_location(Some(slot), &link.location, text.as_bytes());
-                }
-            }
-            self.set_links(node, &links);
-        }
     }
 
     /// The mounts of a container, each with its `subPath` as a suffix.
@@ -206,8 +124,95 @@ impl World {
         self.locate(Some(place), path).is_some_and(|it| it.1 && !(has_read_only_root && is_root(&it.0)))
     }
 
+    /// The names of a slot's claims, each with its volume's location.
+    pub(super) fn claims_of(&self, slot: usize) -> Vec<(String, String)> {
+        let own = &self.slots[slot];
+        let claims = own.template.volumes.iter().filter_map(|volume| {
+            let name = match &volume.source {
+                Source::Claim(name) => name.clone(),
+                Source::ClaimTemplate => format!("{}-{}-{}", volume.name, own.workload, own.ordinal),
+                _ => return None,
+            };
+            Some((name, root_of(&own.template, &volume.name)?))
+        });
+        claims.collect()
+    }
+}
+
+impl Kubernetes<'_> {
+    fn set_links(&mut self, node: u32, links: &[Link]) {
+        if links_of(self.hosts(), node) != links {
+            let text: String =
+                links.iter().map(|it| format!("{}\t{}\t{}\n", it.path, it.location, it.checksum)).collect();
+            self.hosts_mut().procs[node as usize].disk.preload(LINKS_PATH, text.as_bytes());
+            self.hosts_mut().collect_changes(node);
+        }
+    }
+
+    fn memory_of(&mut self, slot: Option<usize>) -> &mut OrdMap<String, Rc<[u8]>> {
+        let cluster = self.cluster_mut();
+        slot.map_or(&mut cluster.operator_files, |slot| &mut cluster.slots[slot].memory)
+    }
+
+    fn read_location(&mut self, slot: Option<usize>, location: &str) -> Option<Vec<u8>> {
+        let stored = slot.and_then(|slot| self.cluster().stored_files(self.hosts(), slot).remove(location));
+        let stored =
+            stored.and_then(|(node, path, _)| self.hosts().procs[node as usize].disk.read_file(&path));
+        stored.or_else(|| self.memory_of(slot).get(location).map(|bytes| bytes.to_vec()))
+    }
+
+    fn write_location(&mut self, slot: Option<usize>, location: &str, bytes: &[u8]) {
+        let nodes = slot.map(|slot| self.cluster().slot_nodes(slot)).unwrap_or_default();
+        let linked = |&node: &u32| {
+            Some((node, inside(location, &data_folder(self.hosts(), node)?)?.get(1..)?.to_owned()))
+        };
+        let is_durable = inside(location, CONTAINERS).or(inside(location, MEMORY)).is_none();
+        let first = nodes.first().filter(|_| is_durable).map(|&node| (node, location.to_owned()));
+        match nodes.iter().find_map(linked).or(first) {
+            Some((node, path)) => {
+                self.runtime.change_disk(node, End::Uploaded { path: path.clone() }, &|disk| {
+                    disk.preload(&path, bytes)
+                })
+            }
+            None => drop(self.memory_of(slot).insert(location.to_owned(), bytes.into())),
+        }
+    }
+
+    /// Removes a file, or a folder with its files. `how` tells the ledger why; `None` is a script.
+    fn remove_location(&mut self, slot: Option<usize>, location: &str, how: Option<End>) {
+        self.memory_of(slot).retain(|path, _| inside(path, location).is_none());
+        let Some(slot) = slot else { return };
+        let files = self.cluster().stored_files(self.hosts(), slot);
+        for node in self.cluster().slot_nodes(slot) {
+            let files = files.iter().filter(|it| it.1.0 == node && inside(it.0, location).is_some());
+            let paths: Vec<&String> = files.map(|it| &it.1.1).collect();
+            if let Some(&first) = paths.first() {
+                let how = how.clone().unwrap_or(End::Deleted { path: first.clone() });
+                self.runtime.change_disk(node, how, &|disk| paths.iter().for_each(|path| disk.delete(path)));
+            }
+        }
+    }
+
+    /// Copies what the servers of a pod have written to their linked files back to the locations.
+    fn sync_links(&mut self, slot: usize) {
+        for node in self.cluster().slot_nodes(slot) {
+            let mut links = links_of(self.hosts(), node);
+            for link in links.iter_mut().filter(|link| !link.path.is_empty()) {
+                let Some(text) =
+                    self.hosts().procs[node as usize].disk.read_file(&link.path).map(|it| unmarked(&it))
+                else {
+                    continue;
+                };
+                if std::mem::replace(&mut link.checksum, crc64(text.as_bytes())) != link.checksum {
+                    self.write_location(Some(slot), &link.location, text.as_bytes());
+                }
+            }
+            self.set_links(node, &links);
+        }
+    }
+
     /// The files that a job sees.
-    pub(super) fn files_at(&mut self, place: Option<Place>) -> Files {
+    pub(crate) fn files_at(&mut self, place: Option<Place>) -> Files {
         let in_memory = |(path, bytes): (&String, &Rc<[u8]>)| {
             (path.clone(), as_file(path, bytes.len() as u64, || Some(bytes.to_vec())))
         };
@@ -215,8 +220,11 @@ impl World {
         let Some(place @ (slot, at)) = place else { return Files { files: all, ..Files::default() } };
         self.sync_links(slot);
         all = self.cluster().slots[slot].memory.iter().map(in_memory).collect();
-        for (location, (node, path, len)) in self.stored_files(slot) {
-            all.insert(location, as_file(&path, len, || self.procs[node as usize].disk.read_file(&path)));
+        for (location, (node, path, len)) in self.cluster().stored_files(self.hosts(), slot) {
+            all.insert(
+                location,
+                as_file(&path, len, || self.hosts().procs[node as usize].disk.read_file(&path)),
+            );
         }
         let (mut files, Some(pod)) = (Files::default(), self.pod(slot)) else { return Files::default() };
         let mut mount =
@@ -228,14 +236,15 @@ impl World {
                 }));
             };
         mount("/", &format!("{CONTAINERS}/{}", pod.container(at).name), &all);
-        let mut mounts = self.mounts_of(place);
+        let mut mounts = self.cluster().mounts_of(place);
         mounts.order_by_key(|it| it.0.path.len());
         for (it, suffix) in &mounts {
             match (root_of(&pod.template, &it.volume), pod.template.volume(&it.volume).map(|it| &it.source)) {
                 (Some(root), _) => mount(&it.path, &(root + suffix), &all),
                 (None, Some(Source::Objects(sources))) => {
                     let cluster = self.cluster();
-                    let is_synced = suffix.is_empty() && self.s.now_us >= cluster.changed_us + VOLUME_SYNC_US;
+                    let is_synced =
+                        suffix.is_empty() && self.hosts().s.now_us >= cluster.changed_us + VOLUME_SYNC_US;
                     let manifest = if is_synced { &cluster.manifest } else { &pod.runs[at].manifest };
                     let objects = manifest.files_in(sources).into_iter();
                     mount(
@@ -255,33 +264,35 @@ impl World {
 
     pub(super) fn write_at(&mut self, place: Option<Place>, path: &str, bytes: &[u8]) {
         let is_virtual = ["/proc", "/dev"].iter().any(|folder| inside(path, folder).is_some());
-        if let Some(place) = place.filter(|&place| !is_virtual && !self.is_writable(place, path)) {
+        if let Some(place) = place.filter(|&place| !is_virtual && !self.cluster().is_writable(place, path)) {
             self.pod_gap(
                 place.0,
                 "A script writes outside of its volumes, although its root file system is read-only.",
             );
         }
-        if let Some((location, true)) = self.locate(place, path) {
+        if let Some((location, true)) = self.cluster().locate(place, path) {
             self.write_location(place.map(|it| it.0), &location, bytes);
         }
     }
 
     pub(super) fn copy_at(&mut self, place: Option<Place>, from: &str, to: &str) {
         let bytes = self
+            .cluster()
             .locate(place, from)
             .and_then(|(location, _)| self.read_location(place.map(|it| it.0), &location));
         bytes.iter().for_each(|bytes| self.write_at(place, to, bytes));
     }
 
     pub(super) fn remove_at(&mut self, place: Option<Place>, path: &str) {
-        if let Some((location, true)) = self.locate(place, path) {
+        if let Some((location, true)) = self.cluster().locate(place, path) {
             self.remove_location(place.map(|it| it.0), &location, None);
         }
     }
 
-    /// Moves the files in a folder to where [`World::write_location`] puts them after `relink`.
-    fn move_files(&mut self, slot: usize, folder: &str, relink: impl FnOnce(&mut World)) {
-        let mut locations: Vec<String> = self.stored_files(slot).into_keys().collect();
+    /// Moves the files in a folder to where [`Self::write_location`] puts them after `relink`.
+    fn move_files(&mut self, slot: usize, folder: &str, relink: impl FnOnce(&mut Self)) {
+        let mut locations: Vec<String> =
+            self.cluster().stored_files(self.hosts(), slot).into_keys().collect();
         locations.extend(self.cluster().slots[slot].memory.keys().cloned());
         locations.retain(|location| inside(location, folder).is_some());
         let files: Vec<_> =
@@ -302,17 +313,17 @@ impl World {
     ) {
         let slot = place.0;
         self.unlink_files(slot, node);
-        let data_is_own = self.procs[node as usize].kind.holds_data();
-        let data = self.locate(Some(place), folder).map(|it| it.0).filter(|_| data_is_own);
+        let data_is_own = self.hosts().procs[node as usize].kind.holds_data();
+        let data = self.cluster().locate(Some(place), folder).map(|it| it.0).filter(|_| data_is_own);
         let mut links: Vec<Link> =
             data.iter().map(|it| Link { path: String::new(), location: it.clone(), checksum: 0 }).collect();
-        if self.data_folder(node) != data {
-            if let Some(before) = self.data_folder(node) {
+        if data_folder(self.hosts(), node) != data {
+            if let Some(before) = data_folder(self.hosts(), node) {
                 self.move_files(slot, &before, |world| world.set_links(node, &[]));
             }
             data.iter().for_each(|data| self.move_files(slot, data, |world| world.set_links(node, &links)));
         }
-        let is_read_only = |path: &str| !self.is_writable(place, path);
+        let is_read_only = |path: &str| !self.cluster().is_writable(place, path);
         let mut read_only_paths = Vec::from_iter((is_read_only(folder) && data_is_own).then(String::new));
         read_only_paths.extend(conf_path.filter(|path| is_read_only(path)).map(|_| CONF_PATH.to_owned()));
         let mut copies = vec![(CONF_PATH.to_owned(), conf_path.map(str::to_owned), Some(conf.to_owned()))];
@@ -324,11 +335,11 @@ impl World {
             let text = files
                 .get(&join("/", &path))
                 .and_then(|file| if let File::Text(it) = file { Some(it.to_string()) } else { None });
-            read_only_paths.extend((!self.is_writable(place, &path)).then(|| path.clone()));
+            read_only_paths.extend((!self.cluster().is_writable(place, &path)).then(|| path.clone()));
             copies.push((path.clone(), Some(join("/", &path)), text));
         }
-        self.change_disk(node, End::Conf, |disk, _| {
-            disk.read_only_paths = read_only_paths;
+        self.runtime.change_disk(node, End::Conf, &|disk| {
+            disk.read_only_paths.clone_from(&read_only_paths);
             for (path, _, text) in &copies {
                 // This also creates the folder of a file that the server has yet to write.
                 disk.preload(path, text.as_deref().unwrap_or_default().as_bytes());
@@ -338,7 +349,8 @@ impl World {
             }
         });
         for (path, source, text) in copies {
-            let location = source.and_then(|source| self.locate(Some(place), &source)).filter(|it| it.1);
+            let location =
+                source.and_then(|source| self.cluster().locate(Some(place), &source)).filter(|it| it.1);
             let checksum = crc64(unmarked(text.unwrap_or_default().as_bytes()).as_bytes());
             links.extend(location.map(|(location, _)| Link { path, location, checksum }));
         }
@@ -347,7 +359,7 @@ impl World {
 
     fn unlink_files(&mut self, slot: usize, node: u32) {
         self.sync_links(slot);
-        let mut links = self.links(node);
+        let mut links = links_of(self.hosts(), node);
         links.retain(|link| link.path.is_empty());
         self.set_links(node, &links);
     }
@@ -362,7 +374,7 @@ impl World {
 
     /// A pod gets a sandbox, perhaps after a power loss. Only its volumes on a disk are left.
     pub(super) fn clear_sandbox(&mut self, slot: usize) {
-        self.slot_nodes(slot).into_iter().for_each(|node| self.unlink_files(slot, node));
+        self.cluster().slot_nodes(slot).into_iter().for_each(|node| self.unlink_files(slot, node));
         [CONTAINERS, MEMORY].iter().for_each(|root| self.remove_location(Some(slot), root, Some(End::Wiped)));
     }
 
@@ -377,24 +389,10 @@ impl World {
         self.remove_location(Some(slot), HOST, Some(End::Wiped));
     }
 
-    /// The names of a slot's claims, each with its volume's location.
-    pub(super) fn claims_of(&self, slot: usize) -> Vec<(String, String)> {
-        let own = &self.cluster().slots[slot];
-        let claims = own.template.volumes.iter().filter_map(|volume| {
-            let name = match &volume.source {
-                Source::Claim(name) => name.clone(),
-                Source::ClaimTemplate => format!("{}-{}-{}", volume.name, own.workload, own.ordinal),
-                _ => return None,
-            };
-            Some((name, root_of(&own.template, &volume.name)?))
-        });
-        claims.collect()
-    }
-
     /// Deletes the claims that wait for that, and that no pod uses.
     pub(super) fn delete_doomed_claims(&mut self) {
         for slot in 0..self.cluster().slots.len() {
-            for (name, location) in self.claims_of(slot) {
+            for (name, location) in self.cluster().claims_of(slot) {
                 if self.pod(slot).is_none() && self.cluster_mut().doomed_claims.remove(&name) {
                     self.remove_location(Some(slot), &location, Some(End::Wiped));
                     self.cluster_mut().deleted_claims.insert(name);
@@ -407,7 +405,8 @@ impl World {
     pub(super) fn delete_own_claims(&mut self, slot: usize) {
         let own = &self.cluster().slots[slot];
         let suffix = format!("-{}-{}", own.workload, own.ordinal);
-        let names = self.claims_of(slot).into_iter().map(|it| it.0).filter(|name| name.ends_with(&suffix));
+        let names =
+            self.cluster().claims_of(slot).into_iter().map(|it| it.0).filter(|name| name.ends_with(&suffix));
         let names: Vec<String> = names.filter(|name| !self.cluster().deleted_claims.contains(name)).collect();
         self.cluster_mut().doomed_claims.extend(names);
         self.delete_doomed_claims();
@@ -415,7 +414,12 @@ impl World {
 
     /// A slot is about to lose its nodes, so the files of its claims move to memory.
     pub(super) fn detach_claims(&mut self, slot: usize) {
-        for location in self.stored_files(slot).into_keys().filter(|it| inside(it, CLAIMS).is_some()) {
+        for location in self
+            .cluster()
+            .stored_files(self.hosts(), slot)
+            .into_keys()
+            .filter(|it| inside(it, CLAIMS).is_some())
+        {
             let bytes = self.read_location(Some(slot), &location).unwrap_or_default();
             self.memory_of(Some(slot)).insert(location, bytes.into());
         }
@@ -427,4 +431,17 @@ impl World {
             self.write_location(Some(slot), &location, &bytes);
         }
     }
+}
+
+fn links_of(hosts: &Hosts, node: u32) -> Vec<Link> {
+    let text = hosts.procs[node as usize].disk.read_file(LINKS_PATH).unwrap_or_default();
+    let link = |line: &str| {
+        let [path, location, checksum] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
+        Some(Link { path: path.to_owned(), location: location.to_owned(), checksum: checksum.parse().ok()? })
+    };
+    String::from_utf8_lossy(&text).lines().filter_map(link).collect()
+}
+
+pub(super) fn data_folder(hosts: &Hosts, node: u32) -> Option<String> {
+    links_of(hosts, node).into_iter().find(|link| link.path.is_empty()).map(|link| link.location)
 }

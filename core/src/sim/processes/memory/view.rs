@@ -2,7 +2,8 @@
 
 use crate::node::{ChildKind, Node};
 use crate::sim::model::machine::{Host, Overcommit};
-use crate::sim::world::World;
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::processes::size::Sizes;
 use serde::{Deserialize, Serialize};
 
 /// The memory of a server's host, in bytes. While the server is down, it uses none.
@@ -128,51 +129,47 @@ impl Cause {
     }
 }
 
-impl World {
-    /// The memory of a server's host. `None` for a Sentinel, and for a node without a line `host` in a simulation without a declared size.
-    pub fn memory_view(&self, node: &str) -> Option<MemoryView> {
-        let process = &self.procs[self.node_index(node)? as usize];
-        let machine = process.machine;
-        if !process.kind.holds_data() || (machine.host.is_none() && !self.has_declared_size()) {
-            return None;
+pub(crate) fn memory_view(hosts: &Hosts, sizes: &Sizes, node: &str) -> Option<MemoryView> {
+    let process = &hosts.procs[hosts.node_index(node)? as usize];
+    let machine = process.machine;
+    if !process.kind.holds_data() || (machine.host.is_none() && !sizes.has_declared_size()) {
+        return None;
+    }
+    let footprint = process.node().map(Node::footprint).unwrap_or_default();
+    let mut view = MemoryView {
+        data_bytes: footprint.data,
+        copied_bytes: footprint.copied,
+        buffer_bytes: footprint.buffers,
+        limit_bytes: machine.host.and_then(|host| host.usable_bytes()),
+        peak_bytes: 0,
+        has_child: footprint.child.is_some(),
+        last: process.memory.last.clone(),
+    };
+    view.peak_bytes = process.memory.peak_bytes.max(view.total_bytes());
+    Some(view)
+}
+
+pub(crate) fn memory_trouble(hosts: &Hosts, node: u32) -> Option<&MemoryEvent> {
+    let process = hosts.procs.get(node as usize)?;
+    process.memory.last.as_ref().filter(|event| match event.kind {
+        MemoryEventKind::ServerKilled | MemoryEventKind::AllocationFailed => {
+            process.life.memory_words().is_some()
         }
-        let footprint = process.node().map(Node::footprint).unwrap_or_default();
-        let mut view = MemoryView {
-            data_bytes: footprint.data,
-            copied_bytes: footprint.copied,
-            buffer_bytes: footprint.buffers,
-            limit_bytes: machine.host.and_then(|host| host.usable_bytes()),
-            peak_bytes: 0,
-            has_child: footprint.child.is_some(),
-            last: process.memory.last.clone(),
-        };
-        view.peak_bytes = process.memory.peak_bytes.max(view.total_bytes());
-        Some(view)
-    }
+        MemoryEventKind::ChildKilled | MemoryEventKind::ForkFailed => {
+            process.node().is_some_and(Node::lacked_memory)
+        }
+    })
+}
 
-    /// The lack of memory that still affects a node: it is down because of it, or its last save, rewrite or full sync has failed.
-    pub fn memory_trouble(&self, node: u32) -> Option<&MemoryEvent> {
-        let process = self.procs.get(node as usize)?;
-        process.memory.last.as_ref().filter(|event| match event.kind {
-            MemoryEventKind::ServerKilled | MemoryEventKind::AllocationFailed => {
-                process.life.memory_words().is_some()
-            }
-            MemoryEventKind::ChildKilled | MemoryEventKind::ForkFailed => {
-                process.node().is_some_and(Node::lacked_memory)
-            }
-        })
-    }
-
-    pub(super) fn record_memory_event(&mut self, index: u32, kind: MemoryEventKind, cause: &Cause) {
-        let process = &mut self.procs[index as usize];
-        let (text, remedy) = cause.explain(&process.name, kind);
-        process.memory.last = Some(MemoryEvent {
-            at_us: self.s.now_us,
-            kind,
-            has_child: cause.child.is_some(),
-            needed_bytes: cause.needed_bytes,
-            text,
-            remedy: remedy.to_owned(),
-        });
-    }
+pub(super) fn record_memory_event(hosts: &mut Hosts, index: u32, kind: MemoryEventKind, cause: &Cause) {
+    let process = &mut hosts.procs[index as usize];
+    let (text, remedy) = cause.explain(&process.name, kind);
+    process.memory.last = Some(MemoryEvent {
+        at_us: hosts.s.now_us,
+        kind,
+        has_child: cause.child.is_some(),
+        needed_bytes: cause.needed_bytes,
+        text,
+        remedy: remedy.to_owned(),
+    });
 }

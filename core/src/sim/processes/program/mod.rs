@@ -6,109 +6,16 @@
 #[cfg(feature = "ping-program")]
 mod ping;
 mod redis;
-mod sentinel;
+pub(crate) mod sentinel;
 
 use crate::cluster::standing::Standing;
 use crate::cost::{CpuCosts, CpuSpeed};
 use crate::host::{Input, Now, Output};
 use crate::node::Node;
+use crate::sim::model::program::ProgramKind;
 use crate::sim::support::shared::own;
-use serde::{Deserialize, Serialize};
 use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
-
-/// The kinds of programs. A node keeps its kind for the whole run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum ProgramKind {
-    /// redis-server.
-    #[default]
-    Redis,
-    /// redis-sentinel.
-    Sentinel,
-    /// Answers PING. Only tests have it.
-    #[cfg(feature = "ping-program")]
-    Ping,
-}
-
-impl ProgramKind {
-    const ALL: &[ProgramKind] = &[
-        ProgramKind::Redis,
-        ProgramKind::Sentinel,
-        #[cfg(feature = "ping-program")]
-        ProgramKind::Ping,
-    ];
-
-    fn executable(self) -> &'static Executable {
-        match self {
-            ProgramKind::Redis => &redis::EXECUTABLE,
-            ProgramKind::Sentinel => &sentinel::EXECUTABLE,
-            #[cfg(feature = "ping-program")]
-            ProgramKind::Ping => &ping::EXECUTABLE,
-        }
-    }
-
-    /// Returns where it listens with this configuration, or `None` if it refuses the text.
-    pub(crate) fn ports(self, conf: &str) -> Option<Ports> {
-        match self {
-            ProgramKind::Redis => redis::ports(conf),
-            ProgramKind::Sentinel => sentinel::ports(conf),
-            #[cfg(feature = "ping-program")]
-            ProgramKind::Ping => ping::ports(conf),
-        }
-    }
-
-    /// Starts it. The error is what the process prints before it exits.
-    pub(crate) fn start(self, launch: Launch<'_>) -> Result<Running, String> {
-        match self {
-            ProgramKind::Redis => redis::start(launch),
-            ProgramKind::Sentinel => sentinel::start(launch),
-            #[cfg(feature = "ping-program")]
-            ProgramKind::Ping => ping::start(launch),
-        }
-    }
-
-    /// The program that a configuration file is for: the one that its first line names, as `#!NAME`, or else redis-server.
-    ///
-    /// The kind is part of the text, so scenarios, links and stored worlds carry it in the formats that they have. To Redis the line is a comment.
-    pub fn of_conf(conf: &str) -> ProgramKind {
-        let named = conf.strip_prefix("#!").and_then(|rest| rest.lines().next()).map(str::trim);
-        ProgramKind::ALL.iter().copied().find(|kind| Some(kind.name()) == named).unwrap_or_default()
-    }
-
-    /// The name of its executable.
-    pub fn name(self) -> &'static str {
-        self.executable().name
-    }
-
-    /// Whether it has keys, and so can be a master, a replica or a member of a cluster.
-    pub fn holds_data(self) -> bool {
-        self.executable().holds_data
-    }
-
-    /// Refuses what is about keys, slots or roles, if the node of this name runs a program without them.
-    pub(crate) fn must_hold_data(self, node: &str) -> Result<(), String> {
-        if self.holds_data() {
-            return Ok(());
-        }
-        Err(format!("{node} runs {}, which has no keys; name a Redis server", self.name()))
-    }
-}
-
-/// What is known of a kind of program before it runs. It has no function pointers: they would link the whole engine into the page, which only
-/// asks for names.
-struct Executable {
-    name: &'static str,
-    holds_data: bool,
-}
-
-/// Where a program listens; 0 is nowhere.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Ports {
-    pub client: u16,
-    pub bus: u16,
-}
 
 /// What a process is started with.
 pub(crate) struct Launch<'a> {
@@ -218,6 +125,18 @@ impl DerefMut for Running {
             Running::Redis(node) | Running::Sentinel(node) => own::<Node>(node),
             #[cfg(feature = "ping-program")]
             Running::Ping(ping) => Rc::<ping::Ping>::make_mut(ping),
+        }
+    }
+}
+
+impl ProgramKind {
+    /// Starts it. The error is what the process prints before it exits.
+    pub(crate) fn start(self, launch: Launch<'_>) -> Result<Running, String> {
+        match self {
+            ProgramKind::Redis => redis::start(launch),
+            ProgramKind::Sentinel => sentinel::start(launch),
+            #[cfg(feature = "ping-program")]
+            ProgramKind::Ping => ping::start(launch),
         }
     }
 }

@@ -2,14 +2,13 @@
 //!
 //! Tests put it into worlds to show that nothing takes every process for a Redis server. A new kind of program can start from this file.
 
-use super::{Executable, Launch, Ports, Program, Running};
+use super::{Launch, Program, Running};
 use crate::host::{ConnId, Input, LogLevel, Now, Output};
 use crate::resp::{Decoder, Value};
+use crate::sim::model::program::ProgramKind;
 use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
-
-pub(super) static EXECUTABLE: Executable = Executable { name: "ping", holds_data: false };
 
 const LOG_PERIOD_US: u64 = 1_000_000;
 
@@ -22,13 +21,8 @@ pub(crate) struct Ping {
     outputs: VecDeque<Output>,
 }
 
-pub(super) fn ports(conf: &str) -> Option<Ports> {
-    let client = conf.lines().find_map(|line| line.strip_prefix("port ")?.parse().ok())?;
-    Some(Ports { client, bus: 0 })
-}
-
 pub(super) fn start(launch: Launch<'_>) -> Result<Running, String> {
-    ports(&launch.conf_text).ok_or("ping needs a port")?;
+    ProgramKind::Ping.ports(&launch.conf_text).ok_or("ping needs a port")?;
     Ok(Running::Ping(Rc::new(Ping { log_at_us: launch.now.mono_us + LOG_PERIOD_US, ..Ping::default() })))
 }
 

@@ -1,20 +1,11 @@
 //! redis-server as a program of the simulator.
 
-use super::{Executable, Launch, Ports, Program, Running};
-use crate::config::Config;
+use super::{Launch, Program, Running};
 use crate::cost::CpuSpeed;
 use crate::host::{Input, Now, Output};
 use crate::node::{Node, NodeOptions};
-use crate::sim::compat::setup::CONF_PATH;
+use crate::sim::model::deployment::CONF_PATH;
 use std::rc::Rc;
-
-pub(super) static EXECUTABLE: Executable = Executable { name: "redis-server", holds_data: true };
-
-pub(super) fn ports(conf: &str) -> Option<Ports> {
-    let config = Config::parse(conf).ok()?;
-    let bus = if config.cluster_enabled { u16::try_from(config.bus_port()).unwrap_or(0) } else { 0 };
-    Some(Ports { client: config.port, bus })
-}
 
 pub(super) fn start(
     Launch { now, conf_text, has_conf_file, seed, pid, costs, standing, .. }: Launch<'_>,

@@ -1,22 +1,15 @@
 //! redis-sentinel as a program of the simulator.
 
-use super::{Executable, Launch, Ports, Running};
-use crate::config::Config;
+use super::{Launch, Running};
 use crate::host::resolver::LookupError;
 use crate::host::{ScriptEnd, ScriptStart, SentinelHost};
 use crate::node::{Node, NodeOptions};
-use crate::sim::compat::setup::CONF_PATH;
 use crate::sim::machines::net::Net;
 use crate::sim::machines::net::dns::{Addresses, Dns};
+use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::shared::own;
-use crate::sim::world::World;
 use std::rc::Rc;
-
-pub(super) static EXECUTABLE: Executable = Executable { name: "redis-sentinel", holds_data: false };
-
-pub(super) fn ports(conf: &str) -> Option<Ports> {
-    Some(Ports { client: Config::parse_sentinel(conf).ok()?.port, bus: 0 })
-}
 
 pub(super) fn start(
     Launch { now, conf_text, seed, pid, costs, net, host, .. }: Launch<'_>,
@@ -74,15 +67,13 @@ impl SentinelHost for Names {
     fn kill_script(&self, _pid: u32) {}
 }
 
-impl World {
-    /// A host has got another address, or a DNS fault has begun or ended.
-    pub(crate) fn tell_sentinels_the_names(&mut self) {
-        for (host, process) in (0..).zip(&mut *self.procs) {
-            if let Some(Running::Sentinel(node)) = &mut process.program
-                && let Some(sentinel) = own(node).sentinel_now()
-            {
-                sentinel.set_host(Rc::new(Names::of(&self.net, host)));
-            }
+/// A host has got another address, or a DNS fault has begun or ended.
+pub(crate) fn update_resolvers(hosts: &mut Hosts) {
+    for (host, process) in (0..).zip(&mut *hosts.procs) {
+        if let Some(Running::Sentinel(node)) = &mut process.program
+            && let Some(sentinel) = own(node).sentinel_now()
+        {
+            sentinel.set_host(Rc::new(Names::of(&hosts.net, host)));
         }
     }
 }

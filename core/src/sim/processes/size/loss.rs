@@ -1,10 +1,10 @@
 //! Whether declared data is lost. The ledger knows only acknowledged writes, and the sample is none.
 
-use super::Member;
+use super::{Member, Sizes};
 use crate::node::Node;
+use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::named_masters;
 use crate::sim::processes::process::Process;
-use crate::sim::world::World;
 use vitrine_collections::OrdMap;
 
 /// Returns true if another master claims a slot of this one with a higher epoch.
@@ -49,11 +49,11 @@ fn keys_of_shard(shard: &[Entry<'_>], named: &OrdMap<u32, u32>) -> u64 {
     served.or_else(|| shard.iter().map(kept).max()).unwrap_or(0)
 }
 
-impl World {
-    fn sized_shards(&self) -> OrdMap<u32, Vec<Entry<'_>>> {
+impl Sizes {
+    fn sized_shards<'a>(&'a self, hosts: &'a Hosts) -> OrdMap<u32, Vec<Entry<'a>>> {
         let mut shards: OrdMap<u32, Vec<_>> = OrdMap::new();
-        for (index, process) in self.present() {
-            if let Some(member) = self.sizes.as_ref().and_then(|sizes| sizes.members.get(index as usize)) {
+        for (index, process) in hosts.present() {
+            if let Some(member) = self.members.get(index as usize) {
                 shards.entry(member.shard).or_default().push((index, process, member));
             }
         }
@@ -61,20 +61,21 @@ impl World {
     }
 
     /// Returns true if the keys of a node are those that count for its shard.
-    pub(super) fn serves_its_shard_alone(&self, node: u32) -> bool {
-        let named = named_masters::serving(&self.procs);
-        self.sized_shards().values().any(|shard| {
+    pub(super) fn serves_its_shard_alone(&self, hosts: &Hosts, node: u32) -> bool {
+        let named = named_masters::serving(&hosts.procs);
+        self.sized_shards(hosts).values().any(|shard| {
             let masters = masters_of(shard, &named);
             // The masters of a cluster serve different slots.
             masters.iter().any(|it| it.0 == node && (masters.len() == 1 || it.1.config().cluster_enabled))
         })
     }
 
-    /// Returns how many of the declared keys are lost. Keys that commands or eviction removed are not, unless they have returned since.
-    pub fn lost_declared_keys(&self) -> u64 {
-        let Some(sizes) = &self.sizes else { return 0 };
-        let shards = self.sized_shards();
-        let named = named_masters::serving(&self.procs);
-        sizes.keys.saturating_sub(shards.values().map(|shard| keys_of_shard(shard, &named)).sum())
+    pub fn lost_declared_keys(&self, hosts: &Hosts) -> u64 {
+        if !self.has_declared_size() {
+            return 0;
+        }
+        let shards = self.sized_shards(hosts);
+        let named = named_masters::serving(&hosts.procs);
+        self.keys.saturating_sub(shards.values().map(|shard| keys_of_shard(shard, &named)).sum())
     }
 }

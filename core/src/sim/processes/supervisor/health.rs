@@ -1,13 +1,13 @@
 //! Health checks: a connection over the node's loopback device, and a PING.
 
-use super::Health;
+use super::{Health, Order, log, state_of, supervisor_of};
 use crate::host::{LogLevel, NetError};
 use crate::resp::{Decoder, Value, encode_command};
-use crate::sim::drivers::scenario::units::show_time;
 use crate::sim::machines::net::{Notice, Owner};
 use crate::sim::machines::queue::ConnRef;
 use crate::sim::model::machine::HealthCheck;
-use crate::sim::world::World;
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::support::units::show_time;
 
 /// A check that waits for its reply.
 #[derive(Clone)]
@@ -34,113 +34,110 @@ pub(super) struct Checks {
     record: u64,
 }
 
-impl World {
-    fn checks(&mut self, index: u32) -> Option<&mut Checks> {
-        self.supervision(index).checks.as_deref_mut()
-    }
+fn checks_of(hosts: &mut Hosts, index: u32) -> Option<&mut Checks> {
+    state_of(hosts, index).checks.as_deref_mut()
+}
 
-    /// Starts over with the health check that a node has now, if its process is there.
-    pub(super) fn begin_checks(&mut self, index: u32) {
-        self.close_probe(index);
-        let (now_us, is_there) = (self.s.now_us, self.procs[index as usize].life.has_process());
-        let settings = self.supervisor_of(index).and_then(|it| it.check).filter(|_| is_there);
-        self.supervision(index).checks = settings.map(|settings| {
-            let (health, due_us) = (Health::Starting, now_us + settings.every_us);
-            Box::new(Checks { settings, health, failed: 0, failure: None, due_us, probe: None, record: 0 })
-        });
-    }
+/// Starts over with the health check that a node has now, if its process is there.
+pub(super) fn begin_checks(hosts: &mut Hosts, index: u32) {
+    close_probe(hosts, index);
+    let (now_us, is_there) = (hosts.s.now_us, hosts.procs[index as usize].life.has_process());
+    let settings = supervisor_of(hosts, index).and_then(|it| it.check).filter(|_| is_there);
+    state_of(hosts, index).checks = settings.map(|settings| {
+        let (health, due_us) = (Health::Starting, now_us + settings.every_us);
+        Box::new(Checks { settings, health, failed: 0, failure: None, due_us, probe: None, record: 0 })
+    });
+}
 
-    fn close_probe(&mut self, index: u32) {
-        if let Some(probe) = self.checks(index).and_then(|checks| checks.probe.take()) {
-            self.net.close(&mut self.s, probe.conn, 0, false);
-        }
+fn close_probe(hosts: &mut Hosts, index: u32) {
+    if let Some(probe) = checks_of(hosts, index).and_then(|checks| checks.probe.take()) {
+        hosts.net.close(&mut hosts.s, probe.conn, 0, false);
     }
+}
 
-    /// Begins the next check, or ends the running one after its timeout.
-    pub(super) fn advance_check(&mut self, index: u32) {
-        let Some(checks) = self.checks(index) else { return };
-        let settings = checks.settings;
-        if checks.probe.is_some() {
-            return self.end_check(index, Err(format!("no reply within {}", show_time(settings.timeout_us))));
-        }
-        let password = self.password_for_check(index).filter(|_| settings.logs_in);
-        let mut bytes = Vec::new();
-        if let Some(password) = &password {
-            encode_command(&mut bytes, &[&b"AUTH"[..], password]);
-        }
-        encode_command(&mut bytes, &[b"PING"]);
-        let process = &self.procs[index as usize];
-        let conn = self.net.connect(&mut self.s, index, Owner::HealthCheck, &process.ip, process.port);
-        self.net.send(&mut self.s, conn, 0, bytes);
-        let due_us = self.s.now_us + settings.timeout_us;
-        if let Some(checks) = self.checks(index) {
-            checks.probe = Some(Probe { conn, decoder: Decoder::new(), logs_in: password.is_some() });
-            checks.due_us = due_us;
-        }
+/// Begins the next check, or ends the running one after its timeout.
+pub(super) fn advance_check(hosts: &mut Hosts, index: u32) -> Option<Order> {
+    let checks = checks_of(hosts, index)?;
+    let settings = checks.settings;
+    if checks.probe.is_some() {
+        return end_check(hosts, index, Err(format!("no reply within {}", show_time(settings.timeout_us))));
     }
-
-    fn password_for_check(&self, index: u32) -> Option<Vec<u8>> {
-        self.node_at(index).or_else(|| self.sentinel_node(index))?.config().requirepass.clone()
+    let password = password_for_check(hosts, index).filter(|_| settings.logs_in);
+    let mut bytes = Vec::new();
+    if let Some(password) = &password {
+        encode_command(&mut bytes, &[&b"AUTH"[..], password]);
     }
-
-    /// The network tells a health check something about its connection.
-    pub(crate) fn health_check_event(&mut self, index: u32, notice: &Notice) {
-        let Some(Checks { settings, probe: Some(probe), .. }) = self.checks(index) else { return };
-        let outcome = match notice {
-            Notice::Data(bytes) => probe.take(bytes).map(|reply| judge(settings, &reply)),
-            Notice::Closed(NetError::Eof) => Some(Err("the server closed the connection".to_owned())),
-            Notice::Closed(error) => Some(Err(error.strerror().to_owned())),
-            Notice::Accepted { .. } | Notice::Connected { .. } | Notice::Sent(_) => None,
-        };
-        if let Some(outcome) = outcome {
-            self.end_check(index, outcome);
-            self.set_supervisor_timer(index);
-        }
+    encode_command(&mut bytes, &[b"PING"]);
+    let process = &hosts.procs[index as usize];
+    let conn = hosts.net.connect(&mut hosts.s, index, Owner::HealthCheck, &process.ip, process.port);
+    hosts.net.send(&mut hosts.s, conn, 0, bytes);
+    let due_us = hosts.s.now_us + settings.timeout_us;
+    if let Some(checks) = checks_of(hosts, index) {
+        checks.probe = Some(Probe { conn, decoder: Decoder::new(), logs_in: password.is_some() });
+        checks.due_us = due_us;
     }
+    None
+}
 
-    fn end_check(&mut self, index: u32, outcome: Result<(), String>) {
-        self.close_probe(index);
-        let (now_us, started_us) = (self.s.now_us, self.supervision(index).started_us);
-        let Some(checks) = self.checks(index) else { return };
-        (checks.due_us, checks.failure) = (now_us + checks.settings.every_us, outcome.clone().err());
-        // The first check that passes ends the start period.
-        let is_starting =
-            checks.health == Health::Starting && now_us - started_us < checks.settings.start_period_us;
-        match outcome {
-            Ok(()) => {
-                (checks.failed, checks.record) = (0, 0);
-                if std::mem::replace(&mut checks.health, Health::Healthy) != Health::Healthy {
-                    self.supervisor_says(index, LogLevel::Notice, "the process is healthy");
-                }
+fn password_for_check(hosts: &Hosts, index: u32) -> Option<Vec<u8>> {
+    hosts.node_at(index).or_else(|| hosts.sentinel_node(index))?.config().requirepass.clone()
+}
+
+/// Passes a notice to the running check. Returns its outcome, once it has one.
+pub(crate) fn check_outcome(hosts: &mut Hosts, index: u32, notice: &Notice) -> Option<Result<(), String>> {
+    let Some(Checks { settings, probe: Some(probe), .. }) = checks_of(hosts, index) else { return None };
+    match notice {
+        Notice::Data(bytes) => probe.take(bytes).map(|reply| judge(settings, &reply)),
+        Notice::Closed(NetError::Eof) => Some(Err("the server closed the connection".to_owned())),
+        Notice::Closed(error) => Some(Err(error.strerror().to_owned())),
+        Notice::Accepted { .. } | Notice::Connected { .. } | Notice::Sent(_) => None,
+    }
+}
+
+pub(crate) fn end_check(hosts: &mut Hosts, index: u32, outcome: Result<(), String>) -> Option<Order> {
+    close_probe(hosts, index);
+    let (now_us, started_us) = (hosts.s.now_us, state_of(hosts, index).started_us);
+    let checks = checks_of(hosts, index)?;
+    (checks.due_us, checks.failure) = (now_us + checks.settings.every_us, outcome.clone().err());
+    // The first check that passes ends the start period.
+    let is_starting =
+        checks.health == Health::Starting && now_us - started_us < checks.settings.start_period_us;
+    match outcome {
+        Ok(()) => {
+            (checks.failed, checks.record) = (0, 0);
+            if std::mem::replace(&mut checks.health, Health::Healthy) != Health::Healthy {
+                log(hosts, index, LogLevel::Notice, "the process is healthy");
             }
-            Err(_) if is_starting => {}
-            Err(why) => self.count_failure(index, &why),
+            None
         }
+        Err(_) if is_starting => None,
+        Err(why) => count_failure(hosts, index, &why),
     }
+}
 
-    fn count_failure(&mut self, index: u32, why: &str) {
-        let Some(checks) = self.checks(index) else { return };
-        checks.failed = checks.failed.saturating_add(1);
-        let (failed, settings, before) = (checks.failed, checks.settings, checks.record);
-        // A process that stays unhealthy does not fill the log.
-        if failed > settings.failures {
-            return;
-        }
-        self.s.trace.cause = before;
-        let text = format!("{FAILED} ({failed} of {}): {why}", settings.failures);
-        let record = self.supervisor_says(index, LogLevel::Warning, &text);
-        let Some(checks) = self.checks(index) else { return };
-        checks.record = record;
-        if failed < settings.failures {
-            return;
-        }
-        checks.health = Health::Unhealthy;
-        if settings.restarts && self.supervision(index).stop.is_none() {
-            self.supervisor_says(index, LogLevel::Warning, "the process is unhealthy, sending SIGTERM");
-            self.terminate(index, true);
-        } else {
-            self.supervisor_says(index, LogLevel::Warning, "the process is unhealthy");
-        }
+fn count_failure(hosts: &mut Hosts, index: u32, why: &str) -> Option<Order> {
+    let checks = checks_of(hosts, index)?;
+    checks.failed = checks.failed.saturating_add(1);
+    let (failed, settings, before) = (checks.failed, checks.settings, checks.record);
+    // A process that stays unhealthy does not fill the log.
+    if failed > settings.failures {
+        return None;
+    }
+    hosts.s.trace.cause = before;
+    let text = format!("{FAILED} ({failed} of {}): {why}", settings.failures);
+    let record = log(hosts, index, LogLevel::Warning, &text);
+    let checks = checks_of(hosts, index)?;
+    checks.record = record;
+    if failed < settings.failures {
+        return None;
+    }
+    checks.health = Health::Unhealthy;
+    if settings.restarts && state_of(hosts, index).stop.is_none() {
+        log(hosts, index, LogLevel::Warning, "the process is unhealthy, sending SIGTERM");
+        Some(Order::Terminate)
+    } else {
+        log(hosts, index, LogLevel::Warning, "the process is unhealthy");
+        None
     }
 }
 

@@ -2,8 +2,8 @@
 
 use super::NOT_STARTED_AT_BOOT;
 use crate::sim::model::machine::Supervisor;
-use crate::sim::observers::obstacle::seconds;
-use crate::sim::world::World;
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::support::text::seconds;
 use serde::{Deserialize, Serialize};
 
 /// What the health checks of a process have found, in Docker's words.
@@ -52,36 +52,32 @@ pub struct SupervisorView {
     pub has_given_up: bool,
 }
 
-impl World {
-    /// Returns the state of a node's supervisor, if it has one.
-    pub fn supervisor_view(&self, node: &str) -> Option<SupervisorView> {
-        let process = &self.procs[self.node_index(node)? as usize];
-        let (state, checks) = (&process.supervision, process.supervision.checks.as_ref());
-        Some(SupervisorView {
-            settings: process.machine.supervisor?,
-            health: checks.map(|checks| checks.health),
-            failed_checks: checks.map_or(0, |checks| checks.failed),
-            last_failure: checks.and_then(|checks| checks.failure.clone()),
-            restarts: state.restarts,
-            next_start_us: state.start_at_us,
-            kill_at_us: state.stop.map(|stop| stop.kill_at_us),
-            has_given_up: state.has_given_up,
-        })
-    }
+pub(crate) fn supervisor_view(hosts: &Hosts, node: &str) -> Option<SupervisorView> {
+    let process = &hosts.procs[hosts.node_index(node)? as usize];
+    let (state, checks) = (&process.supervision, process.supervision.checks.as_ref());
+    Some(SupervisorView {
+        settings: process.machine.supervisor?,
+        health: checks.map(|checks| checks.health),
+        failed_checks: checks.map_or(0, |checks| checks.failed),
+        last_failure: checks.and_then(|checks| checks.failure.clone()),
+        restarts: state.restarts,
+        next_start_us: state.start_at_us,
+        kill_at_us: state.stop.map(|stop| stop.kill_at_us),
+        has_given_up: state.has_given_up,
+    })
+}
 
-    /// Returns what a supervisor will do about a node that is down, as a clause.
-    pub fn supervisor_plan(&self, node: u32) -> Option<String> {
-        let process = self.procs.get(node as usize)?;
-        let state = &process.supervision;
-        match state.start_at_us {
-            Some(at_us) => {
-                let left_ms = (at_us.saturating_sub(self.s.now_us) / 1000).cast_signed();
-                Some(format!("its supervisor restarts it in {}", seconds(left_ms)))
-            }
-            None if !process.removed && process.ended_by == Some(NOT_STARTED_AT_BOOT) => {
-                Some("its restart policy was not `always`".to_owned())
-            }
-            None => state.has_given_up.then(|| "its supervisor has given up".to_owned()),
+pub(crate) fn supervisor_plan(hosts: &Hosts, node: u32) -> Option<String> {
+    let process = hosts.procs.get(node as usize)?;
+    let state = &process.supervision;
+    match state.start_at_us {
+        Some(at_us) => {
+            let left_ms = (at_us.saturating_sub(hosts.s.now_us) / 1000).cast_signed();
+            Some(format!("its supervisor restarts it in {}", seconds(left_ms)))
         }
+        None if !process.removed && process.ended_by == Some(NOT_STARTED_AT_BOOT) => {
+            Some("its restart policy was not `always`".to_owned())
+        }
+        None => state.has_given_up.then(|| "its supervisor has given up".to_owned()),
     }
 }

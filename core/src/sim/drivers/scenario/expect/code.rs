@@ -27,12 +27,12 @@ fn described(state: &AppState) -> String {
 
 /// Checks that no turn of the code was skipped, also if it was stopped afterwards. Passes for a name that is no code.
 pub(super) fn ran_throughout(world: &World, name: &str) -> Found {
-    found(!world.app_was_silent(name), || described(&AppState::Silent))
+    found(!world.clients.app_was_silent(&world.hosts, name), || described(&AppState::Silent))
 }
 
 /// Checks that the code has had a turn. Passes for a name that is no code.
 pub(super) fn has_run(world: &World, name: &str) -> Found {
-    if world.app_turns(name) != Some(0) {
+    if world.clients.app_turns(&world.hosts, name) != Some(0) {
         return Ok(());
     }
     ran_throughout(world, name)?;

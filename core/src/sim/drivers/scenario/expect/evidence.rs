@@ -6,8 +6,8 @@
 use super::choices::{CallFigure, Compare, Figure, Quantile, WriteStatus};
 use super::{Found, code, facts, found};
 use crate::sim::clients::workload::FOLLOWED_PER_SECOND;
-use crate::sim::drivers::scenario::units::show_time;
 use crate::sim::observers::ledger::CauseKind;
+use crate::sim::support::units::show_time;
 use crate::sim::world::World;
 
 /// Checks an upper limit on the writes that are lost or at risk.
@@ -27,11 +27,11 @@ pub(super) fn writes(
     if status != WriteStatus::Lost {
         return Ok(());
     }
-    found(!world.has_damage_among_folded_writes(), || {
+    found(!world.watch.has_damage_among_folded_writes(&world.hosts), || {
         "a damaged file has changed a value, and the ledger no longer knows which old writes that affects"
             .into()
     })?;
-    let unreadable = world.unreadable_writes();
+    let unreadable = world.watch.unreadable_writes(&world.hosts);
     // A loss of unknown cause may have the cause that is asked for.
     let may_count = |kind: CauseKind| cause.is_none_or(|cause| kind == cause || kind == CauseKind::Unknown);
     let lost: u64 =
@@ -57,7 +57,7 @@ pub(super) fn operations(world: &World, name: &str, figure: Figure, compare: Com
 /// Checks an upper limit on latency against all operations. The slowest ones are often those that are never acknowledged.
 pub(super) fn waits(world: &World, name: &str, quantile: Quantile, limit_us: Option<u64>) -> Found {
     let Some(limit_us) = limit_us else { return Ok(()) };
-    let waits = world.workload_waits(name).ok_or_else(|| facts::no_workload(name))?;
+    let waits = world.clients.workload_waits(&world.hosts, name).ok_or_else(|| facts::no_workload(name))?;
     let is = quantile.of(&waits);
     found(is <= limit_us, || {
         format!("it is {} including operations that failed, timed out or are pending", show_time(is))
@@ -69,7 +69,7 @@ pub(super) fn calls(world: &World, name: &str, figure: Option<CallFigure>, limit
     let Some(limit) = limit else { return Ok(()) };
     code::ran_throughout(world, name)?;
     let (caller, tally) = facts::calls(world, name)?;
-    let is_application = world.clients[caller.client as usize].is_application();
+    let is_application = world.clients.all[caller.client as usize].is_application();
     let (count, lack) = match figure {
         Some(CallFigure::Failed) => (tally.answered + tally.failed, "has finished"),
         Some(CallFigure::Lost | CallFigure::Stale | CallFigure::Twice) if is_application => {
@@ -77,12 +77,12 @@ pub(super) fn calls(world: &World, name: &str, figure: Option<CallFigure>, limit
         }
         _ => (tally.calls, "was made"),
     };
-    if is_application && (tally.skipped > 0 || world.has_untraced_connection(caller.client)) {
+    if is_application && (tally.skipped > 0 || world.clients.has_untraced_connection(caller.client)) {
         return Err(format!("some commands of {name} were not traced. {}", facts::TRACED_CLIENTS));
     }
     found(count > 0, || format!("no call of {name} {lack}, so there is nothing to check"))?;
     if figure == Some(CallFigure::Lost) {
-        let missing = world.missing_writes_of(caller.client, caller.started_us);
+        let missing = world.watch.missing_writes_of(&world.hosts, caller.client, caller.started_us);
         return found(missing <= limit, || {
             format!("up to {missing} acknowledged writes of {name} are lost or unreadable")
         });

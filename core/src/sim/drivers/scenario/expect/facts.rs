@@ -8,7 +8,7 @@ use crate::event::Opinion;
 use crate::node::Node;
 use crate::resp::Value;
 use crate::sim::clients::workload::stats::WorkloadStats;
-use crate::sim::machines::trace::Life;
+use crate::sim::model::observation::Life;
 use crate::sim::observers::calls::{Caller, Tally};
 use crate::sim::observers::ledger::{Summary, is_frozen};
 use crate::sim::processes::named_masters;
@@ -19,7 +19,7 @@ use crate::store::slot::key_slot;
 /// The process of a node.
 pub(super) fn process<'a>(world: &'a World, node: &str) -> Result<&'a Process, String> {
     let index = world.node_index(node).ok_or_else(|| format!("there is no node `{node}`"))?;
-    Ok(&world.procs[index as usize])
+    Ok(&world.hosts.procs[index as usize])
 }
 
 /// A Redis server that runs.
@@ -52,9 +52,10 @@ pub(crate) fn owner<'a>(world: &'a World, key: &str) -> Result<&'a str, String> 
         let serves = own.slots.iter().any(|(first, last)| (*first..=*last).contains(&slot));
         serves.then_some((own.config_epoch, process))
     };
-    let named = named_masters::serving(&world.procs);
-    let present =
-        (0..).zip(&*world.procs).filter(|(index, _)| named.get(index).is_none_or(|master| master == index));
+    let named = named_masters::serving(&world.hosts.procs);
+    let present = (0..)
+        .zip(&*world.hosts.procs)
+        .filter(|(index, _)| named.get(index).is_none_or(|master| master == index));
     let claims = present.filter_map(|(_, process)| claim(process));
     let latest = claims.reduce(|best, other| if other.0 > best.0 { other } else { best });
     latest
@@ -96,7 +97,7 @@ pub(super) fn key_state(world: &World, key: &str, node: Option<&str>) -> Result<
 /// How many of the other nodes that run have this one in their list.
 pub(super) fn known_to(world: &World, node: &str) -> Result<u64, String> {
     let about = process(world, node)?;
-    let others = world.procs.iter().filter(|other| other.name != about.name);
+    let others = world.hosts.procs.iter().filter(|other| other.name != about.name);
     let mut views = others.filter_map(|other| other.node()?.cluster_view()).peekable();
     found(views.peek().is_some(), || "no other running node is part of a cluster".to_string())?;
     let knows = views.filter(|view| view.nodes.iter().any(|n| n.ip == about.ip && n.port == about.port));
@@ -139,7 +140,7 @@ pub(super) fn cluster_is(world: &World, ok: bool, node: Option<&str>) -> Found {
         process(world, name)?.must_hold_data()?;
     }
     let (mut asked, mut serves) = (false, false);
-    for process in world.procs.iter().filter(|process| node.is_none_or(|name| name == process.name)) {
+    for process in world.hosts.procs.iter().filter(|process| node.is_none_or(|name| name == process.name)) {
         let Some(cluster) = process.node().and_then(Node::cluster) else { continue };
         asked = true;
         serves |= !is_frozen(process);
@@ -192,9 +193,12 @@ pub(super) fn calls(world: &World, name: &str) -> Result<(Caller, Tally), String
     code::has_run(world, name)?;
     let caller = world.callers().into_iter().rfind(|caller| caller.name == name);
     let counted = caller.and_then(|caller| world.calls(caller.client).map(|report| (caller, report.tally())));
-    counted.ok_or_else(|| match world.net.resolve(name).and_then(|host| world.application_on(host)) {
-        Some(_) => format!("no call of {name} was traced. {TRACED_CLIENTS}"),
-        None => format!("there is no code or workload named `{name}`"),
+    counted.ok_or_else(|| {
+        match world.hosts.net.resolve(name).and_then(|host| world.clients.application_on(&world.hosts, host))
+        {
+            Some(_) => format!("no call of {name} was traced. {TRACED_CLIENTS}"),
+            None => format!("there is no code or workload named `{name}`"),
+        }
     })
 }
 
@@ -224,8 +228,8 @@ pub(super) fn slots_of(world: &World, node: &str) -> Result<u64, String> {
 
 /// Whether every process runs, and no node finds anything wrong.
 pub(super) fn whole(world: &World) -> Found {
-    found(world.present().next().is_some(), || "there is no node".to_string())?;
-    for name in world.present().map(|(_, process)| process.name.as_str()) {
+    found(world.hosts.present().next().is_some(), || "there is no node".to_string())?;
+    for name in world.hosts.present().map(|(_, process)| process.name.as_str()) {
         found(process(world, name)?.life == Life::Running, || format!("{name} is not running"))?;
         // Of other programs no more is asked than that they run.
         let Some(node) = world.node(name) else { continue };
@@ -251,11 +255,11 @@ pub(super) fn whole(world: &World) -> Found {
 
 /// Whether all nodes went off together, by a loss of power.
 pub(super) fn blackout(world: &World) -> Found {
-    for process in &*world.procs {
+    for process in &*world.hosts.procs {
         found(process.life == Life::PowerLost, || format!("{} has power", process.name))?;
     }
     let instants =
-        || world.faults.iter().filter(|active| active.fault.takes_down()).map(|active| active.since_us);
+        || world.hosts.faults.iter().filter(|active| active.fault.takes_down()).map(|active| active.since_us);
     found(instants().min() == instants().max(), || {
         "the nodes did not lose power at the same time".to_string()
     })

@@ -9,9 +9,9 @@ use crate::sim::drivers::scenario::Command;
 use crate::sim::drivers::scenario::args::Args;
 use crate::sim::drivers::scenario::grammar::{Group, Kind, Part, Verb, row};
 use crate::sim::drivers::scenario::parts::{FOR, NODE};
-use crate::sim::drivers::scenario::units::show_time;
 use crate::sim::observers::ledger::CauseKind;
 use crate::sim::processes::process::LOG_LINES_MAX;
+use crate::sim::support::units::show_time;
 use crate::sim::world::World;
 use crate::store::glob;
 use Part::{Arg, Opt, Word};
@@ -451,7 +451,7 @@ conditions! {
             "Exists only in unit tests.",
             "expect x-test-condition A1";
         holds: of_world(move |world| {
-            found(facts::process(world, node)?.life == crate::sim::machines::trace::Life::Paused, || format!("{node} is not paused"))
+            found(facts::process(world, node)?.life == crate::sim::model::observation::Life::Paused, || format!("{node} is not paused"))
         }),
     }
 }

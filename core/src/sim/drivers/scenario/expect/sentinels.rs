@@ -4,7 +4,7 @@ use super::declare::Choice;
 use super::{Found, SentinelState, facts, found};
 use crate::sentinel::FailoverState;
 use crate::sentinel::view::MasterView;
-use crate::sim::processes::program::ProgramKind;
+use crate::sim::model::program::ProgramKind;
 use crate::sim::world::World;
 
 fn index_of(world: &World, sentinel: &str) -> Result<u32, String> {
@@ -107,7 +107,7 @@ pub(super) fn are_whole(world: &World) -> Found {
             let known = |replica: u32| {
                 master.replicas.iter().find(|known| world.node_at_place(&known.address) == Some(replica))
             };
-            for replica in 0..world.procs.len() as u32 {
+            for replica in 0..world.hosts.procs.len() as u32 {
                 found(!world.is_removed(replica) || known(replica).is_none(), || {
                     let replica = world.name_of_host(replica);
                     format!("{sentinel} still lists {replica}, which was removed; send it SENTINEL RESET")

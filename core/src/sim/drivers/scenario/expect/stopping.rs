@@ -45,7 +45,7 @@ fn rests_on(condition: &Condition, world: &World, process: &Process) -> bool {
 
 /// Fails while a condition rests on a process that is on its way out.
 pub(super) fn check(condition: &Condition, world: &World) -> Found {
-    let mut leaving = world.procs.iter().filter(|it| is_restarting(it) || it.supervision.is_stopping());
+    let mut leaving = world.hosts.procs.iter().filter(|it| is_restarting(it) || it.supervision.is_stopping());
     leaving.find(|process| rests_on(condition, world, process)).map_or(Ok(()), |process| {
         let what = if is_restarting(process) { "restarted" } else { "stopped" };
         Err(format!(

@@ -5,9 +5,9 @@ use super::{Drive, LOOK_US, Script, Stage};
 use crate::sim::clients::terminal::shell::is_kubectl;
 use crate::sim::drivers::scenario::console::answer_in;
 use crate::sim::drivers::scenario::expect::{Condition, Expect};
-use crate::sim::drivers::scenario::units::show_time;
 use crate::sim::drivers::scenario::{Command, Host, TimedCommand, When, Whom};
-use crate::sim::model::fault::{Action, Target};
+use crate::sim::model::op::{Action, Target};
+use crate::sim::support::units::show_time;
 use crate::sim::world::World;
 
 /// How long a scenario waits for kubectl, in microseconds.
@@ -47,7 +47,7 @@ impl Lines {
 pub(super) fn line_of<'a>(command: &'a Command, world: &World) -> Option<(&'a Whom, &'a str)> {
     let Command::Say { whom, line } = command else { return None };
     // Without pods, a bare `kubectl` line fails. One that is typed into a node is a Redis command like any other.
-    (is_kubectl(line) && (world.has_pods() || *whom == Whom::Cluster)).then_some((whom, line))
+    (is_kubectl(line) && (world.pods.has_pods() || *whom == Whom::Cluster)).then_some((whom, line))
 }
 
 impl Script {
@@ -111,7 +111,7 @@ impl Script {
 
     /// Judges the lines that have exited, and returns true if the script is refused. The next line in the shell erases the evidence.
     pub(super) fn judge_kubectl(&mut self, world: &World) -> bool {
-        if let Some((step, gap)) = self.kubectl.last_step.zip(world.shell_gap()) {
+        if let Some((step, gap)) = self.kubectl.last_step.zip(world.pods.shell_gap()) {
             self.refuse_step(step, world.now_us(), gap.to_owned());
             return true;
         }

@@ -9,7 +9,7 @@ mod kubectl;
 use super::expect::{ANSWER_WITHIN_US, Expect};
 use super::{Command, Console, Host, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, When, Whom, YEAR_US};
 use crate::sim::machines::trace::TraceHash;
-use crate::sim::model::fault::{Action, Target};
+use crate::sim::model::op::{Action, Target};
 use crate::sim::world::{Progress, World};
 use serde::Serialize;
 
@@ -150,7 +150,7 @@ impl Scenario {
             let us = player.host.now_us();
             return Err(format!(
                 "it has not finished after {events_max} events, at {}",
-                super::units::show_time(us)
+                crate::sim::support::units::show_time(us)
             ));
         }
         let outcome = player.outcome();
@@ -290,7 +290,7 @@ impl Script {
         if self.is_over() && outcome.is_ok() {
             let refusal =
                 |why| Remark { line: "kubernetes".into(), ..self.remark(self.at, world.now_us(), why) };
-            outcome.refused = world.open_pod_gap().map(refusal);
+            outcome.refused = world.pods.open_pod_gap(&world.hosts).map(refusal);
         }
         outcome
     }
@@ -372,7 +372,7 @@ impl Script {
             When::Next => (now, None),
             When::After { us } => (now.saturating_add(us), None),
             When::At { us } | When::Exact { us, .. } if us < now => {
-                let shown = super::units::show_time(now);
+                let shown = crate::sim::support::units::show_time(now);
                 return self.refuse(now, format!("it is already {shown}"));
             }
             When::At { us } => (us, None),
@@ -516,7 +516,10 @@ impl Script {
             }
             Command::Time(TimeCommand::RunUntil { us, event }) => {
                 if us < now {
-                    return self.refuse(now, format!("it is already {}", super::units::show_time(now)));
+                    return self.refuse(
+                        now,
+                        format!("it is already {}", crate::sim::support::units::show_time(now)),
+                    );
                 }
                 // An instant that was reached by so many events is reached again by them, and by nothing else.
                 let event = event.filter(|&event| event > drive.host.world().events());

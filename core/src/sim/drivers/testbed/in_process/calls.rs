@@ -2,10 +2,10 @@
 
 use super::NoReply;
 use crate::resp::split_requests;
-use crate::sim::drivers::scenario::quote;
+use crate::sim::clients::command::text_of;
 use crate::sim::drivers::testbed::Testbed;
 use crate::sim::drivers::testbed::command::Replies;
-use crate::sim::observers::calls::text_of;
+use crate::sim::support::text::quote;
 use std::fmt::Write;
 use vitrine_collections::OrdMap;
 

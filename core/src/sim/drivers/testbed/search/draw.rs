@@ -3,8 +3,8 @@
 use super::schedule::{Schedule, TimedFault};
 use super::trial::Trial;
 use crate::rng::Rng;
-use crate::sim::drivers::scenario::units::show_time;
 use crate::sim::drivers::testbed::application::APP;
+use crate::sim::support::units::show_time;
 
 const LATENCIES_MS: [u64; 6] = [10, 50, 200, 500, 1000, 3000];
 

@@ -2,9 +2,9 @@
 
 use super::schedule::TimedFault;
 use crate::sim::drivers::scenario::Command;
-use crate::sim::drivers::scenario::units::show_time;
 use crate::sim::drivers::testbed::application::APP;
 use crate::sim::drivers::testbed::{Task, Testbed};
+use crate::sim::support::units::show_time;
 use std::collections::VecDeque;
 use std::ops::Range;
 use vitrine_collections::OrderBy;

@@ -1,8 +1,8 @@
 //! A fault schedule, and its text.
 
-use crate::sim::drivers::scenario::units::{show_time, time};
 use crate::sim::drivers::scenario::{Command, parse_line};
-use crate::sim::model::fault::Action;
+use crate::sim::model::op::Action;
+use crate::sim::support::units::{show_time, time};
 use std::fmt;
 
 /// The servers' seed, and the faults during one run of the workload.

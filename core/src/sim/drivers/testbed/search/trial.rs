@@ -4,7 +4,7 @@ use super::Counterexample;
 use super::injector::RequestSpan;
 use super::schedule::{Schedule, TimedFault};
 use crate::sim::drivers::testbed::{Options, Servers, Testbed};
-use crate::sim::model::fault::Action;
+use crate::sim::model::op::Action;
 use crate::sim::world::World;
 use std::error::Error;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
@@ -160,13 +160,13 @@ fn has_settled_roles(world: &World, shards: usize) -> bool {
 
 fn masters(world: &World) -> Vec<u32> {
     let is_master = |&node: &u32| world.node_at(node).is_some_and(|server| !server.is_replica());
-    (0..world.procs.len() as u32).filter(is_master).collect()
+    (0..world.hosts.procs.len() as u32).filter(is_master).collect()
 }
 
 impl Topology {
     fn of(world: &World) -> Topology {
         let name = |node: u32| world.name_of_host(node).to_owned();
-        let nodes = || 0..world.procs.len() as u32;
+        let nodes = || 0..world.hosts.procs.len() as u32;
         let sentinel = world.sentinels().find_map(|sentinel| world.sentinel_belief(sentinel, None));
         let cluster = world.node_at(0).map(|node| node.config()).filter(|config| config.cluster_enabled);
         let detection_ms =

@@ -15,7 +15,7 @@ const ELEMENTS_MAX: usize = 8;
 
 /// The command of a call.
 #[derive(Clone, Debug)]
-pub(super) struct Command {
+pub(crate) struct Command {
     pub text: Box<str>,
     /// See [`likeness`].
     pub likeness: u64,
@@ -62,7 +62,7 @@ fn shown(args: &[Vec<u8>]) -> String {
 }
 
 /// A hash that is the same for a call and for the command that carries it. Libraries change between EVAL and EVALSHA by themselves.
-pub(super) fn likeness(args: &[Vec<u8>]) -> u64 {
+pub(crate) fn likeness(args: &[Vec<u8>]) -> u64 {
     let name = args.first().map(|name| name.to_ascii_lowercase()).unwrap_or_default();
     let is_script = name.starts_with(b"eval");
     let mut hash = TraceHash::new(0);
@@ -76,7 +76,7 @@ pub(super) fn likeness(args: &[Vec<u8>]) -> u64 {
 }
 
 /// The beginning of a text.
-pub(super) fn shortened(text: &str) -> String {
+pub(crate) fn shortened(text: &str) -> String {
     match text.char_indices().nth(TEXT_LEN_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),

@@ -1,12 +1,13 @@
 //! What happened, in words.
 
-use super::sentinel::{self, vote_of};
-use super::{BusKind, Channel, Life, TraceKind, TraceRecord};
 use crate::event::{Event, Opinion, SaveKind, SentinelEvent};
-use crate::sim::model::fault::{Action, Scope, Target};
+use crate::sim::machines::trace::{BusKind, TraceKind, TraceRecord, sentinel, vote_of};
+use crate::sim::model::fault::Scope;
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::{Action, Channel, Target};
+use crate::sim::observers::obstacle::Explainer;
 use crate::sim::processes::lookup;
 use crate::sim::processes::supervisor::LOG_PREFIX;
-use crate::sim::world::World;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use vitrine_collections::{OrdMap, OrdSet};
@@ -58,7 +59,10 @@ pub fn action_words(action: &Action) -> String {
         A::AddClient { name } => format!("client {name} is added"),
         A::Connect { client, node } => format!("client {client} connects to {node}"),
         A::Send { client, bytes } => {
-            format!("client {client} sends “{}”", super::cut(crate::resp::show_requests(bytes).join("; ")))
+            format!(
+                "client {client} sends “{}”",
+                crate::sim::machines::trace::cut(crate::resp::show_requests(bytes).join("; "))
+            )
         }
         A::Disconnect { client } => format!("client {client} closes its connection"),
         A::StartWorkload { name, workload } => {
@@ -195,22 +199,21 @@ impl Why {
     }
 }
 
-impl World {
-    /// The record that answers a question; `None` if nobody has listened since it happened, or there is nothing to say.
+impl Explainer<'_> {
     pub fn record_of(&self, question: &Question) -> Option<u64> {
-        let seen = self.trace().seen()?;
-        let node = self.node_index(question.node())?;
+        let seen = self.hosts.s.trace.seen()?;
+        let node = self.hosts.node_index(question.node())?;
         match question {
             Question::Role { .. } => seen.role(node),
             Question::State { .. } => seen.state(node),
             Question::Link { .. } => seen.link(node),
             Question::Process { .. } => seen.process(node),
-            Question::Failing { by: Some(by), .. } => seen.opinion(self.node_index(by)?, node),
+            Question::Failing { by: Some(by), .. } => seen.opinion(self.hosts.node_index(by)?, node),
             Question::Failing { by: None, .. } => {
                 let opinions = seen.opinions_about(node);
                 let failed = |id: u64| {
                     matches!(
-                        self.trace().record(id).map(|r| &r.what),
+                        self.hosts.s.trace.record(id).map(|r| &r.what),
                         Some(TraceKind::Node { event: Event::Opinion { opinion: Opinion::Failed, .. }, .. })
                     )
                 };
@@ -221,16 +224,15 @@ impl World {
         }
     }
 
-    /// The record of that number with all that led to it; `None` if it is not kept.
     pub fn why(&self, record: u64) -> Option<Why> {
         // Breadth first, so that a record stands where it is nearest to the question.
-        let root = self.trace().record(record)?;
+        let root = self.hosts.s.trace.record(record)?;
         let mut known = OrdSet::from([record]);
         let mut children: OrdMap<u64, Vec<u64>> = OrdMap::new();
         let mut queue = VecDeque::from([root]);
         while let Some(record) = queue.pop_front() {
             let causes = std::iter::once(record.cause).chain(record.also.iter().copied());
-            for cause in causes.filter_map(|cause| self.trace().record(cause)) {
+            for cause in causes.filter_map(|cause| self.hosts.s.trace.record(cause)) {
                 let of = children.entry(record.id).or_default();
                 if known.len() < WHY_LEN_MAX && known.insert(cause.id) {
                     queue.push_back(cause);
@@ -246,33 +248,27 @@ impl World {
         Why {
             text: self.sentence(record),
             causes: causes
-                .filter_map(|&id| self.trace().record(id))
+                .filter_map(|&id| self.hosts.s.trace.record(id))
                 .map(|cause| self.why_of(cause, children))
                 .collect(),
             record: record.clone(),
         }
     }
 
-    /// Why a record came about, in lines for people.
-    pub fn explain(&self, record: u64) -> Vec<String> {
-        self.why(record).map(|why| why.lines()).unwrap_or_default()
-    }
-
     fn host_words(&self, host: u32) -> &str {
-        self.net.hosts.get(host as usize).map_or("somebody", |host| host.name.as_str())
+        self.hosts.net.hosts.get(host as usize).map_or("somebody", |host| host.name.as_str())
     }
 
     /// The name of a node by its node id or `ip:port`; what was given if it is nobody's.
     fn id_words<'a>(&'a self, id: &'a str) -> &'a str {
-        let by_id = self.node_of_id(id).map(|node| self.host_words(node));
+        let by_id = self.hosts.node_of_id(id).map(|node| self.host_words(node));
         let by_address = || {
             let (ip, port) = id.rsplit_once(':')?;
-            self.net.reach(ip, port.parse().ok()?).map(|host| self.host_words(host))
+            self.hosts.net.reach(ip, port.parse().ok()?).map(|host| self.host_words(host))
         };
         by_id.or_else(by_address).unwrap_or(id)
     }
 
-    /// What a record says, in a sentence without the instant.
     pub fn sentence(&self, record: &TraceRecord) -> String {
         use TraceKind as K;
         let host = |host: &u32| self.host_words(*host);
@@ -282,7 +278,7 @@ impl World {
             (Channel::Resp, _) => format!("{len} bytes"),
         };
         let client = |client: &u32| {
-            let client = self.clients.get(*client as usize);
+            let client = self.clients.all.get(*client as usize);
             client.map_or("a client", |client| self.host_words(client.link.host))
         };
         match &record.what {
@@ -334,21 +330,22 @@ impl World {
 
     /// The name of the node that a Sentinel's event is about, or of the candidate of its vote.
     fn subject_of(&self, event: &SentinelEvent) -> String {
-        let seen = self.trace().seen().map(|seen| &seen.sentinels);
+        let seen = self.hosts.s.trace.seen().map(|seen| &seen.sentinels);
         let (node, fallback) = match (vote_of(event), &event.about) {
             (Some((id, _)), _) => {
                 let has_it = |&index: &u32| {
-                    self.sentinel_node(index)
+                    self.hosts
+                        .sentinel_node(index)
                         .and_then(|node| node.sentinel())
                         .is_some_and(|own| own.id() == id)
                 };
                 (
-                    seen.and_then(|seen| seen.with_id(id)).or_else(|| self.sentinels().find(has_it)),
+                    seen.and_then(|seen| seen.with_id(id)).or_else(|| self.hosts.sentinels().find(has_it)),
                     id.to_owned(),
                 )
             }
             (None, Some(place)) => (
-                seen.and_then(|seen| seen.about(event)).or_else(|| self.node_at_place(place)),
+                seen.and_then(|seen| seen.about(event)).or_else(|| self.hosts.node_at_place(place)),
                 format!("{}:{}", place.0, place.1),
             ),
             (None, None) => (None, event.master.clone()),

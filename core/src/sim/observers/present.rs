@@ -1,7 +1,7 @@
 //! The nodes that were not removed, as a list that cannot be indexed by position.
 
-use crate::sim::observers::view::NodeEntry;
-use crate::sim::world::World;
+use crate::sim::observers::view::{NodeEntry, node_entry};
+use crate::sim::processes::hosts::Hosts;
 
 /// Nodes that were not removed, each with its number.
 ///
@@ -34,10 +34,6 @@ impl PresentNodes {
     }
 }
 
-impl World {
-    /// Returns the nodes that were not removed. [`World::node_entries`] has the removed ones too, so that its positions are node numbers.
-    #[doc(hidden)]
-    pub fn present_nodes(&self) -> PresentNodes {
-        PresentNodes(self.present().filter_map(|(node, _)| Some((node, self.node_entry(node)?))).collect())
-    }
+pub(crate) fn present_nodes(hosts: &Hosts) -> PresentNodes {
+    PresentNodes(hosts.present().filter_map(|(node, _)| Some((node, node_entry(hosts, node)?))).collect())
 }

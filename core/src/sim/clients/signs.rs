@@ -1,0 +1,148 @@
+//! What a client reports about its calls. The world passes it to `observers::calls` after the turn of the client.
+
+use crate::host::NetError;
+use crate::sim::machines::net::Notice;
+use crate::sim::machines::queue::ConnRef;
+use serde::{Deserialize, Serialize};
+use std::ops::RangeInclusive;
+use std::rc::Rc;
+
+/// What a client tells about its calls and connections.
+#[derive(Clone, Debug)]
+pub(crate) enum Sign {
+    /// Its program starts anew, and so do the counts.
+    Anew,
+    /// A call is made. The client names it by `id` until it has ended. `line` is 0 without code.
+    Began {
+        id: u64,
+        line: u32,
+        args: Vec<Vec<u8>>,
+        at_us: u64,
+    },
+    /// The next command with the words of this call is this call.
+    Leaves {
+        id: u64,
+    },
+    /// The caller has its result, or an error.
+    Ended {
+        id: u64,
+        result: Result<String, String>,
+    },
+    /// The program is over. Nobody waits for its calls any more.
+    Over,
+    /// It begins to connect.
+    Opened {
+        conn: ConnRef,
+        host: String,
+        port: u16,
+    },
+    Connected {
+        conn: ConnRef,
+    },
+    Sent {
+        conn: ConnRef,
+        bytes: Vec<u8>,
+    },
+    Received {
+        conn: ConnRef,
+        bytes: Vec<u8>,
+    },
+    /// A connection has ended: with an error, or else because the client closed it.
+    Closed {
+        conn: ConnRef,
+        error: Option<NetError>,
+    },
+    /// A workload tries a call. `requests` are the numbers of its commands on the connection, from 1.
+    Tried {
+        id: u64,
+        at_us: u64,
+        host: Rc<str>,
+        port: u16,
+        conn: ConnRef,
+        up: bool,
+        requests: RangeInclusive<u64>,
+    },
+    /// The connection for that attempt has come up.
+    Left {
+        id: u64,
+    },
+    /// That attempt has ended.
+    Came {
+        id: u64,
+        outcome: Outcome,
+    },
+    /// So many operations of a workload are not told.
+    Skipped(u64),
+}
+
+impl Sign {
+    /// What the network has said about a connection.
+    pub fn of(conn: ConnRef, notice: &Notice) -> Option<Sign> {
+        match notice {
+            Notice::Connected { .. } => Some(Sign::Connected { conn }),
+            Notice::Data(bytes) => Some(Sign::Received { conn, bytes: bytes.clone() }),
+            Notice::Closed(error) => Some(Sign::Closed { conn, error: Some(*error) }),
+            Notice::Accepted { .. } | Notice::Sent(_) => None,
+        }
+    }
+}
+
+/// How an attempt, or a wait before one, came to its end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// It has not ended.
+    Pending,
+    /// The wait is over, and the call goes on.
+    Passed,
+    /// A reply that is no error, in short.
+    Answered(String),
+    /// MOVED: the slot belongs to this node. In a [`Step`](crate::sim::observers::calls::Step) it is a name, if a node has the address.
+    Moved(String),
+    /// ASK: this node has the key, and the slot is on its way there.
+    Asked(String),
+    /// Any other error reply.
+    Refused(String),
+    /// Nobody listens on the port.
+    NoListener,
+    /// The other end has closed or reset the connection.
+    Closed,
+    /// The kernel has found no way to the host.
+    Unreachable,
+    /// The client has closed the connection, as it does after a time-out.
+    GivenUp,
+}
+
+impl Outcome {
+    /// What an error reply means.
+    pub(crate) fn of_error(error: &[u8]) -> Outcome {
+        let text = crate::sim::clients::command::shortened(&String::from_utf8_lossy(error));
+        match text.split(' ').collect::<Vec<_>>()[..] {
+            ["MOVED", _, address] => Outcome::Moved(address.to_owned()),
+            ["ASK", _, address] => Outcome::Asked(address.to_owned()),
+            _ => Outcome::Refused(text),
+        }
+    }
+
+    /// What the end of a connection means. Without an error, the client has closed it.
+    pub(crate) fn of_close(error: Option<NetError>) -> Outcome {
+        match error {
+            None => Outcome::GivenUp,
+            Some(NetError::Refused) => Outcome::NoListener,
+            Some(NetError::Eof | NetError::Reset) => Outcome::Closed,
+            Some(NetError::TimedOut | NetError::Unreachable) => Outcome::Unreachable,
+        }
+    }
+
+    /// Whether the node has named another one.
+    pub fn redirects(&self) -> bool {
+        matches!(self, Outcome::Moved(_) | Outcome::Asked(_))
+    }
+
+    /// Whether it is a reply of a node.
+    pub fn is_reply(&self) -> bool {
+        self.redirects() || matches!(self, Outcome::Answered(_) | Outcome::Refused(_))
+    }
+}
+
+/// A call that is held up for so long is in trouble, in microseconds.
+pub const SLOW_US: u64 = 100_000;

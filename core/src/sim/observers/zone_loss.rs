@@ -1,0 +1,173 @@
+//! What the loss of a zone would mean now, by the rules of elections. Nodes that are down or cut off already count as lost too.
+
+use crate::cluster::view::{ClusterView, NodeView};
+use crate::node::Node;
+use crate::sim::model::observation::Life;
+use crate::sim::processes::faults::partition::groups;
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::processes::named_masters::{self, Belief};
+use crate::sim::processes::zones::Zone;
+use serde::{Deserialize, Serialize};
+use vitrine_collections::OrderBy;
+
+/// Who decides on a failover.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Voters {
+    /// The masters of a cluster that have slots.
+    Masters,
+    /// The Sentinels.
+    Sentinels,
+    /// Nobody: an operator has to promote a replica.
+    Nobody,
+}
+
+/// What is left without a zone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ZoneLoss {
+    /// Who decides on a failover.
+    pub voters: Voters,
+    /// How many of them there are.
+    pub of: usize,
+    /// How many of them still run.
+    pub left: usize,
+    /// How many a failover needs.
+    pub needed: usize,
+    /// The masters that are lost, each with a replica that is left and may take over.
+    pub replaced: Vec<(u32, u32)>,
+    /// The masters that are lost, and have no such replica.
+    pub orphaned: Vec<u32>,
+    /// Whether slots without a master stop the other slots too (`cluster-require-full-coverage`).
+    pub needs_all_slots: bool,
+}
+
+impl ZoneLoss {
+    /// Whether enough voters are left for a failover.
+    pub fn has_vote(&self) -> bool {
+        self.voters != Voters::Nobody && self.left >= self.needed
+    }
+
+    /// Whether all keys are served again without an operator.
+    pub fn is_survived(&self) -> bool {
+        self.orphaned.is_empty() && (self.replaced.is_empty() || self.has_vote())
+    }
+
+    fn of(voters: Voters) -> ZoneLoss {
+        let (replaced, orphaned) = (Vec::new(), Vec::new());
+        ZoneLoss { voters, of: 0, left: 0, needed: 0, replaced, orphaned, needs_all_slots: false }
+    }
+
+    fn lose(&mut self, master: u32, replica: Option<u32>) {
+        match replica {
+            Some(replica) => self.replaced.push((master, replica)),
+            None => self.orphaned.push(master),
+        }
+    }
+}
+
+pub(crate) fn zone_losses(hosts: &Hosts, zones: &[Zone]) -> Vec<ZoneLoss> {
+    let running = || hosts.present().filter(|(_, process)| process.life == Life::Running);
+    let members =
+        running().filter_map(|(_, process)| process.node()).filter_map(|node| Some((node, node.cluster()?)));
+    let best = members.max_by_key(|(_, cluster)| (cluster.slots().assigned(), cluster.current_epoch()));
+    let cluster = best.and_then(|(node, _)| Some((node, node.cluster_view()?)));
+    if running().next().is_none()
+        || (cluster.is_none() && hosts.present().any(|(_, process)| process.last_id.is_some()))
+    {
+        return Vec::new();
+    }
+    let sides = groups(hosts);
+    let loss = |zone: &Zone| {
+        let left = left_without(hosts, zone, &sides);
+        let is_left = |node: u32| left[node as usize];
+        match &cluster {
+            Some((node, view)) => loss_of_cluster(hosts, node, view, &is_left),
+            None => loss_of_servers(hosts, &is_left),
+        }
+    };
+    zones.iter().map(loss).collect()
+}
+
+/// For each node whether it runs outside of a zone, and on that side of the partitions where most such nodes are.
+fn left_without(hosts: &Hosts, zone: &Zone, sides: &[Vec<String>]) -> Vec<bool> {
+    let mut left: Vec<bool> = hosts.procs.iter().map(|process| process.life == Life::Running).collect();
+    zone.nodes.iter().for_each(|&node| left[node as usize] = false);
+    let of_side = |side: &Vec<String>| {
+        side.iter().filter_map(|name| hosts.node_index(name)).filter(|&node| left[node as usize]).collect()
+    };
+    let mut sides: Vec<Vec<u32>> = sides.iter().map(of_side).collect();
+    sides.order_by_key(Vec::len);
+    sides.iter().rev().skip(1).flatten().for_each(|&node| left[node as usize] = false);
+    left
+}
+
+/// Whether a replica has its master's data. One that cannot log in there, or still waits for its first copy, is not elected.
+fn follows(hosts: &Hosts, replica: u32, master: u32) -> bool {
+    let Some(status) = hosts.node_at(replica).map(Node::status) else { return false };
+    let has_lost_master = hosts.procs[master as usize].life != Life::Running || !groups(hosts).is_empty();
+    status.master.is_none_or(|link| link.up || (has_lost_master && !link.syncing && status.offset > 1))
+}
+
+fn loss_of_cluster(
+    hosts: &Hosts,
+    teller: &Node,
+    view: &ClusterView,
+    is_left: &dyn Fn(u32) -> bool,
+) -> ZoneLoss {
+    let node_of = |known: &NodeView| {
+        hosts.node_of_id(&known.name).or_else(|| hosts.node_of_address(&known.ip, known.port))
+    };
+    // A node with a wiped disk runs at the old address, and is another one.
+    let runs = |known: &NodeView| hosts.node_of_id(&known.name).filter(|&node| is_left(node));
+    let mut loss = ZoneLoss::of(Voters::Masters);
+    loss.needs_all_slots = teller.config().cluster_require_full_coverage;
+    for master in view.nodes.iter().filter(|known| !known.slots.is_empty()) {
+        loss.of += 1;
+        if runs(master).is_some() {
+            loss.left += 1;
+        } else if let Some(lost) = node_of(master) {
+            let replicas = view.nodes.iter().filter(|known| known.master.as_ref() == Some(&master.name));
+            let mut able = replicas.filter(|known| !known.flags.contains("nofailover")).filter_map(runs);
+            loss.lose(lost, able.find(|&replica| follows(hosts, replica, lost)));
+        }
+    }
+    loss.needed = loss.of / 2 + 1;
+    loss
+}
+
+fn loss_of_servers(hosts: &Hosts, is_left: &dyn Fn(u32) -> bool) -> ZoneLoss {
+    let beliefs = named_masters::beliefs(&hosts.procs);
+    let sentinels: Vec<u32> = hosts.sentinels().collect();
+    let mut loss = ZoneLoss::of(if sentinels.is_empty() { Voters::Nobody } else { Voters::Sentinels });
+    let latest: Vec<_> = named_masters::latest(&beliefs).collect();
+    loss.of = sentinels.len();
+    loss.left = sentinels.iter().filter(|&&node| is_left(node)).count();
+    loss.needed = latest.iter().map(|belief| belief.view.votes_needed).max().unwrap_or(loss.of / 2 + 1);
+    // Each master has its own Sentinels and quorum. The lost one with the fewest votes to spare decides.
+    let votes = |lost: &&Belief| {
+        let watching = beliefs.iter().filter(|belief| belief.view.name == lost.view.name);
+        let left = watching.filter(|belief| is_left(belief.sentinel)).count();
+        (left, lost.view.votes_needed, lost.view.sentinels.len() + 1)
+    };
+    let lost = latest.iter().filter(|belief| belief.master.is_some_and(|master| !is_left(master)));
+    if let Some(worst) = lost.map(votes).min_by_key(|&(left, needed, _)| left as i64 - needed as i64) {
+        (loss.left, loss.needed, loss.of) = worst;
+    }
+    let mut masters: Vec<u32> = latest.iter().filter_map(|belief| belief.master).collect();
+    if masters.is_empty() {
+        let servers = hosts.present().filter(|(_, process)| process.node().is_some());
+        masters = servers.map(|(node, _)| hosts.master_followed_by(node).unwrap_or(node)).collect();
+        masters.sort_unstable();
+        masters.dedup();
+    }
+    for master in masters.into_iter().filter(|&master| !is_left(master)) {
+        let may_take_over = |&node: &u32| {
+            let is_allowed = hosts.node_at(node).is_some_and(|node| node.config().replica_priority > 0);
+            is_left(node)
+                && is_allowed
+                && hosts.master_followed_by(node) == Some(master)
+                && follows(hosts, node, master)
+        };
+        loss.lose(master, (0..hosts.procs.len() as u32).find(may_take_over));
+    }
+    loss
+}

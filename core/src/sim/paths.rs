@@ -1,0 +1,133 @@
+//! The public module paths. Releases had them before the layers existed, so some gather items from several layers.
+
+pub use crate::sim::clients::{app, client, terminal};
+pub use crate::sim::compat::{marks, sentinels, versions};
+pub use crate::sim::drivers::{sweep, testbed, timeline};
+pub use crate::sim::machines::tcp;
+pub use crate::sim::model::machine;
+pub use crate::sim::observers::{ledger, users};
+#[cfg(feature = "kubernetes")]
+#[doc(hidden)]
+pub use crate::sim::platforms::kubernetes;
+pub use crate::sim::processes::{process, size, startup, supervisor};
+pub use crate::sim::support::{chunks, histogram};
+pub use crate::sim::world::{handover, recorder};
+
+/// Calls.
+pub mod calls {
+    pub use crate::sim::clients::signs::{Outcome, SLOW_US};
+    pub use crate::sim::observers::calls::*;
+}
+
+/// Checkers.
+pub mod check {
+    pub use crate::sim::observers::check::*;
+    pub use crate::sim::world::api::liveness::{held_up_until_us, trouble};
+}
+
+/// A node's disk.
+pub mod disk {
+    pub use crate::sim::machines::disk::*;
+    pub use crate::sim::model::fault::Unsynced;
+    pub use crate::sim::model::fault::effect::{DiskTrouble, EioRule};
+    pub use crate::sim::model::hardware::DiskSetup;
+}
+
+/// What can be done to a world from outside.
+pub mod fault {
+    pub use crate::sim::model::fault::*;
+    pub use crate::sim::model::op::{Action, ActionRecord, Target};
+    #[doc(hidden)]
+    pub use crate::sim::processes::faults as active;
+    pub use crate::sim::processes::faults::FaultEntry;
+}
+
+/// Files that come from outside.
+pub mod files {
+    pub use crate::sim::model::files::*;
+    pub use crate::sim::processes::origin::FirstFile;
+}
+
+/// Forming a cluster, as an operator does.
+pub mod form {
+    pub use crate::sim::clients::form::*;
+    pub use crate::sim::model::deployment::{Formation, Shard};
+}
+
+/// A host's memory.
+pub mod memory {
+    pub use crate::sim::model::observation::{ABORT_EXIT_CODE, OOM_EXIT_CODE};
+    pub use crate::sim::processes::memory::*;
+}
+
+/// The simulated network.
+pub mod net {
+    pub use crate::sim::machines::net::*;
+    pub use crate::sim::model::hardware::NetSetup;
+}
+
+/// Nodes that come and go while a world runs.
+pub mod nodes {
+    pub use crate::sim::model::op::NewNode;
+    pub use crate::sim::observers::present::PresentNodes;
+}
+
+/// What is in a node's way, in words.
+pub mod obstacle {
+    pub use crate::sim::observers::obstacle::*;
+    pub use crate::sim::support::text::seconds;
+}
+
+/// What a process runs.
+pub mod program {
+    pub use crate::sim::model::program::ProgramKind;
+}
+
+/// Scenarios.
+pub mod scenario {
+    pub use crate::sim::drivers::scenario::*;
+    pub use crate::sim::model::deployment::CONF_LEN_MAX;
+    pub use crate::sim::support::text::{nearest, quote};
+}
+
+/// What a world is made of.
+pub mod setup {
+    pub use crate::sim::compat::setup::*;
+    pub use crate::sim::model::deployment::{CONF_PATH, NAME_LEN_MAX, NODES_MAX};
+}
+
+/// The line `move-slots`.
+pub mod slot_move {
+    pub use crate::sim::clients::slot_move::*;
+    pub use crate::sim::model::op::Login;
+}
+
+/// What happened in a world, and a running hash over all of it.
+pub mod trace {
+    pub use crate::sim::machines::trace::*;
+    pub use crate::sim::model::observation::Life;
+    pub use crate::sim::model::op::Channel;
+    pub use crate::sim::observers::explain;
+    pub use crate::sim::observers::explain::{Question, Why};
+}
+
+/// A world as an observer sees it.
+pub mod view {
+    pub use crate::sim::observers::view::*;
+    pub use crate::sim::processes::tape::{TAPE_LEN_MAX, TapeChange, TapeKind};
+}
+
+/// Workloads.
+pub mod workload {
+    pub use crate::sim::clients::workload::*;
+    pub use crate::sim::model::workload::{
+        CLIENTS_MAX, Distribution, KEYS_MAX, Keys, Mix, PASSWORD_LEN_MAX, PIPELINE_MAX, PREFIX_LEN_MAX, Pace,
+        RATE_MAX, SUBSCRIBERS_MAX, Sizes, TIME_MAX_MS, UNDER_WAY_LEN_MAX, VALUE_LEN_MAX, Wait, Workload,
+    };
+}
+
+/// Zones.
+pub mod zones {
+    pub use crate::sim::observers::zone_loss::{Voters, ZoneLoss};
+    pub use crate::sim::processes::zones::*;
+}

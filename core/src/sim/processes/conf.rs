@@ -1,0 +1,133 @@
+//! Keeps a node's configuration file and its host's properties in agreement.
+
+use crate::node::Node;
+use crate::sim::compat::marks::Mark;
+use crate::sim::compat::versions::marked;
+use crate::sim::machines::disk::Disk;
+use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::machine::{ALL_NODES, Machine, MachineChange};
+use crate::sim::processes::hosts::Hosts;
+use crate::sim::processes::process::{End, Process};
+use crate::sim::processes::program::Running;
+use crate::sim::processes::startup;
+use crate::version::{Behavior, Version};
+
+/// What a configuration file that has changed can do to what its host remembers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MarkChange {
+    /// The user wrote the file, so its marks apply.
+    Chosen,
+    /// The host's properties stay. A misspelled mark stays too, and stops the next start.
+    Incidental,
+    /// The host's properties stay, whatever has become of the marks.
+    Damaged,
+}
+
+impl MarkChange {
+    pub fn of(how: &End) -> MarkChange {
+        match how {
+            End::Conf | End::Installed(_) => MarkChange::Chosen,
+            End::Uploaded { path } if crate::sim::machines::disk::same_file(path, CONF_PATH) => {
+                MarkChange::Chosen
+            }
+            End::Flipped | End::Power(_) => MarkChange::Damaged,
+            _ => MarkChange::Incidental,
+        }
+    }
+}
+
+/// What the marks of a configuration say, or what a host remembers.
+#[derive(Clone, PartialEq)]
+struct Properties {
+    startup: Vec<String>,
+    version: Option<Version>,
+    machine: Machine,
+}
+
+impl Properties {
+    /// Returns these properties with one replaced by its mark, if the configuration has one.
+    fn with(&self, mark: Mark, conf: &str) -> Option<Result<Properties, String>> {
+        let (words, mut named) = (mark.last_words(conf)?, self.clone());
+        let read = match mark {
+            Mark::Startup => {
+                named.startup = startup::marked_in(conf);
+                Ok(())
+            }
+            Mark::Machine(part) => named.machine.read(part, conf),
+            Mark::Version => words.and_then(str::parse).map(|version| named.version = Some(version)),
+        };
+        Some(read.map(|()| named))
+    }
+
+    fn line(&self, mark: Mark) -> Option<String> {
+        match mark {
+            Mark::Startup => self.startup.iter().map(|it| mark.line(it)).reduce(|all, it| all + "\n" + &it),
+            Mark::Machine(part) => self.machine.comment(part),
+            Mark::Version => self.version.map(Version::mark),
+        }
+    }
+}
+
+impl Process {
+    /// Makes its configuration file and what its host remembers agree.
+    pub fn keep_marks(&mut self, change: MarkChange) {
+        let Some(file) = self.disk.read_file(CONF_PATH) else { return };
+        let before = String::from_utf8_lossy(&file);
+        let mut conf = before.clone();
+        let startup = self.startup_marks().to_vec();
+        let mut kept = Properties { startup, version: self.installed, machine: self.machine };
+        for mark in Mark::ALL {
+            // An edit of a file does not change how its container is started.
+            let is_chosen = change == MarkChange::Chosen && mark != Mark::Startup;
+            match (kept.with(mark, &conf), kept.line(mark)) {
+                (None, None) => {}
+                (Some(Ok(named)), _) if is_chosen || named == kept => kept = named,
+                (Some(Err(_)), line) if change != MarkChange::Damaged || line.is_none() => {}
+                (_, line) => conf = mark.write(&conf, line.as_deref()).into(),
+            }
+        }
+        (self.installed, self.machine) = (kept.version, kept.machine);
+        if conf != before {
+            self.disk.preload(CONF_PATH, conf.as_bytes());
+        }
+    }
+}
+
+/// Writes a mark into the configuration file on a disk.
+pub(crate) fn write_mark(disk: &mut Disk, version: Version) {
+    let conf = disk.read_file(CONF_PATH).unwrap_or_default();
+    disk.preload(CONF_PATH, marked(&String::from_utf8_lossy(&conf), version).as_bytes());
+}
+
+impl Process {
+    /// The version of its program: the one that runs, or else the one that would start.
+    pub fn version(&self) -> Version {
+        match &self.program {
+            Some(Running::Redis(node) | Running::Sentinel(node)) => node.version(),
+            _ => self.image.or(self.installed).unwrap_or_default(),
+        }
+    }
+}
+
+/// Once a newer version has run, the Redis 7.0 nodes reject newer payloads and commands as the real server does (docs/FORMATS.md).
+pub(crate) fn announce_newer_peers(hosts: &mut Hosts) {
+    let mut started = hosts.procs.iter().flat_map(|process| &process.started_as);
+    if started.any(|version| version.has(Behavior::ReadsRdb11)) {
+        let older = hosts.procs.iter_mut().filter(|process| !process.version().has(Behavior::ReadsRdb11));
+        older.filter_map(Process::node_mut).for_each(Node::expect_newer_peers);
+    }
+}
+
+/// Returns the nodes that a change is for, each with its new machine.
+pub(crate) fn plan_machines(
+    hosts: &Hosts,
+    node: &str,
+    change: &MachineChange,
+) -> Result<Vec<(u32, Machine)>, String> {
+    let named = if node == ALL_NODES { None } else { Some(hosts.node_named(node)?) };
+    hosts
+        .present()
+        .filter(|(index, process)| named.map_or(change.is_for(process.kind), |named| named == *index))
+        .map(|(index, process)| Ok((index, change.apply_to(&process.name, process.kind, process.machine)?)))
+        .collect()
+}

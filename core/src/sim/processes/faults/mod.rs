@@ -1,0 +1,275 @@
+//! The faults of a world that are active, and what they say together.
+//!
+//! The list is the truth; what a path, a disk, a clock or a process suffers is made of it anew whenever it changes. So the order in
+//! which faults begin and end does not matter, and the end of one takes back nothing that another says as well.
+
+pub(crate) mod check;
+pub(crate) mod partition;
+
+use crate::sim::machines::net::dns::Addresses;
+use crate::sim::machines::net::rules::Rule;
+use crate::sim::machines::queue::Ev;
+use crate::sim::model::fault::declare::Place;
+use crate::sim::model::fault::effect::{Begun, ClockTrouble, DiskTrouble, LinkEffect};
+use crate::sim::model::fault::{ANY_HOST, Direction, DnsTrouble, Fault, Link, Scope, Shape, dns};
+use crate::sim::processes::hosts::Hosts;
+use partition::sides;
+use serde::Serialize;
+use std::rc::Rc;
+
+/// An active fault, as an observer sees it.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct FaultEntry {
+    /// Its number, for [`EndFault`](crate::sim::model::op::Action::EndFault).
+    pub number: u32,
+    /// What it is.
+    pub fault: Fault,
+    /// Where it is.
+    pub scope: Scope,
+    /// Since when, in virtual microseconds.
+    pub since_us: u64,
+    /// When it ends by itself, in virtual microseconds; `None` if it lasts until it is ended.
+    pub until_us: Option<u64>,
+    /// What it is, in words.
+    pub text: String,
+    /// The symbol of the tool that makes such a fault, in static/index.html.
+    pub icon: &'static str,
+    /// Whether a process is gone or stopped because of it.
+    pub stops: bool,
+    /// How it is undone, in words.
+    pub undo: String,
+    /// The sides of a partition as they were settled, hosts by name; empty for one that lets one way through, and for other faults.
+    pub sides: Vec<Vec<String>>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Active {
+    pub number: u32,
+    pub fault: Fault,
+    pub since_us: u64,
+    pub until_us: Option<u64>,
+    /// The sides of a partition as they were settled: hosts by number.
+    pub groups: Vec<Vec<u32>>,
+    /// What the disk that it is about held when it began, in bytes.
+    disk_used_bytes: u64,
+    /// What a stale resolver knew when it began.
+    pub cached_addresses: Option<Rc<Addresses>>,
+}
+
+impl Active {
+    pub fn takes_down(&self, node: &str) -> bool {
+        self.fault.takes_down() && self.fault.node().is_some_and(|name| name == node)
+    }
+
+    pub(crate) fn stops(&self, node: &str) -> bool {
+        self.fault.stops() && self.fault.node().is_some_and(|name| name == node)
+    }
+}
+
+/// The list of active faults.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Faults {
+    active: Vec<Active>,
+    last: u32,
+}
+
+impl Faults {
+    pub fn iter(&self) -> impl Iterator<Item = &Active> {
+        self.active.iter()
+    }
+
+    /// The number that was given last.
+    pub fn last_number(&self) -> u32 {
+        self.last
+    }
+
+    pub fn get(&self, number: u32) -> Option<&Active> {
+        self.active.iter().find(|f| f.number == number)
+    }
+
+    pub fn len(&self) -> usize {
+        self.active.len()
+    }
+
+    pub(crate) fn of_node<'a>(&'a self, node: &'a str) -> impl Iterator<Item = &'a Active> {
+        self.active.iter().filter(move |f| f.fault.node().is_some_and(|n| n == node))
+    }
+
+    /// A new node has the number `at`.
+    pub fn renumber_hosts(&mut self, at: u32) {
+        let hosts = self.active.iter_mut().flat_map(|active| &mut active.groups).flatten();
+        hosts.for_each(|host| *host = crate::sim::machines::net::renumbered(*host, at));
+    }
+
+    /// Takes faults off the list and gives them.
+    pub(crate) fn take(&mut self, wanted: impl Fn(&Active) -> bool) -> Vec<Active> {
+        let (taken, left) = std::mem::take(&mut self.active).into_iter().partition(|f| wanted(f));
+        self.active = left;
+        taken
+    }
+}
+
+/// What an active fault is, in words; of a partition, who is on which side.
+pub(crate) fn fault_text(hosts: &Hosts, active: &Active) -> String {
+    let name = |&host: &u32| hosts.net.hosts[host as usize].name.as_str();
+    let side = |group: &Vec<u32>| group.iter().map(name).collect::<Vec<_>>().join(" ");
+    let sides: Vec<String> = active.groups.iter().map(side).collect();
+    match active.fault.parts() {
+        None => active.fault.words(),
+        Some(Shape::OneWay { .. }) => format!("One-way partition: {}", sides.join(" → ")),
+        Some(_) => format!("Network partition: {}", sides.join(" | ")),
+    }
+}
+
+/// How it is undone, in words.
+pub(crate) fn fault_undo(active: &Active) -> String {
+    let (number, fault) = (active.number, &active.fault);
+    let node = fault.node().unwrap_or_default();
+    if fault.takes_down() {
+        return format!("Start {node}, or end fault {number}.");
+    }
+    if fault.stops() {
+        return format!("Resume {node}, or end fault {number}.");
+    }
+    if fault.sets_clock() {
+        return format!("End fault {number} to correct {node}'s wall clock.");
+    }
+    match fault.place() {
+        Place::Link(_) if fault.as_dns().is_some() => format!("End fault {number}, or heal DNS."),
+        Place::Network => format!("End fault {number}, or heal the network."),
+        Place::Link(link) => format!("End fault {number}, or heal the link {} – {}.", link.a, link.b),
+        Place::Clock(_) => {
+            format!("End fault {number}, or heal {node}'s clocks. Lost time is not made up.")
+        }
+        Place::Process(_) | Place::Disk(_) => format!("End fault {number}, or heal {node}."),
+    }
+}
+
+/// Adds a fault to the list, with its hosts' own names. Returns its number.
+pub(crate) fn activate(hosts: &mut Hosts, fault: &mut Fault, for_us: Option<u64>) -> u32 {
+    if let Some(link) = fault.link_mut() {
+        (link.a, link.b) = (host_name(hosts, &link.a), host_name(hosts, &link.b));
+    }
+    hosts.faults.last += 1;
+    let (number, since_us) = (hosts.faults.last, hosts.s.now_us);
+    let until_us = for_us.map(|us| since_us.saturating_add(us));
+    let disk_used_bytes = match fault.place() {
+        Place::Disk(node) => hosts.node_index(node).map_or(0, |i| hosts.procs[i as usize].disk.used()),
+        _ => 0,
+    };
+    let is_stale = fault.dns_trouble() == Some(DnsTrouble::Stale);
+    let cached_addresses = is_stale.then(|| Rc::new(hosts.net.addresses()));
+    let groups = Vec::new();
+    let mut active = Active {
+        number,
+        fault: fault.clone(),
+        since_us,
+        until_us,
+        groups,
+        disk_used_bytes,
+        cached_addresses,
+    };
+    if let Some(shape) = fault.parts() {
+        active.groups = sides(hosts, shape).unwrap_or_default();
+    }
+    hosts.faults.active.push(active);
+    if let Some(at) = until_us {
+        hosts.s.at(at, Ev::FaultOver { fault: number });
+    }
+    number
+}
+
+/// The name of a host that was given by address or in another case.
+fn host_name(hosts: &Hosts, host: &str) -> String {
+    let own = |host: &str| Some(hosts.net.hosts[hosts.net.resolve(host)? as usize].name.clone());
+    let resolver = || Some(dns::resolver_for(&own(dns::name_at_resolver(host)?)?));
+    own(host).or_else(resolver).unwrap_or_else(|| host.to_string())
+}
+
+/// A part of the world with its hosts by name.
+pub(crate) fn canonical(hosts: &Hosts, scope: Scope) -> Scope {
+    match scope {
+        Scope::Link { a, b } => Scope::Link { a: host_name(hosts, &a), b: host_name(hosts, &b) },
+        other => other,
+    }
+}
+
+/// Drops the faults that took a node down, without starting it.
+pub(crate) fn forget_downtime(hosts: &mut Hosts, index: u32) {
+    hosts.faults.take(|f| f.takes_down(&hosts.procs[index as usize].name));
+}
+
+pub(crate) fn recompute_clock(hosts: &mut Hosts, index: u32) {
+    let now = hosts.s.now_us;
+    let process = &mut hosts.procs[index as usize];
+    let mut trouble = ClockTrouble::default();
+    for active in hosts.faults.of_node(&process.name) {
+        active.fault.add_to_clock(&mut trouble);
+    }
+    let rate = |stands: bool| if stands { 0 } else { trouble.rate_ppm };
+    process.clock.set_rates(now, rate(trouble.mono_stands), rate(trouble.wall_stands));
+    // The timer in the queue is for the old rate; a later one is found by looking again.
+    process.wake_at_us = None;
+    hosts.set_timer(index);
+}
+
+pub(crate) fn recompute_disk(hosts: &mut Hosts, index: u32) {
+    let now = hosts.s.now_us;
+    let process = &mut hosts.procs[index as usize];
+    let mut trouble = DiskTrouble::default();
+    let old = std::mem::take(&mut process.disk.trouble);
+    for active in hosts.faults.of_node(&process.name) {
+        let begun = Begun { number: active.number, used_bytes: active.disk_used_bytes };
+        active.fault.add_to_disk(&mut trouble, begun);
+    }
+    for rule in &mut trouble.eio {
+        // It goes on counting how often it has happened.
+        if let Some(known) = old.eio.iter().find(|known| known.fault == rule.fault) {
+            rule.left = known.left;
+        }
+    }
+    let goes_on = old.stalled && !trouble.stalled;
+    process.disk.trouble = trouble;
+    if goes_on {
+        for op in process.disk.release() {
+            hosts.s.at(now, Ev::Disk { node: index, op });
+        }
+    }
+}
+
+/// The rules of one link: one for each direction that is concerned.
+pub(crate) fn add_rules(
+    hosts: &Hosts,
+    Link { a, b, dir }: &Link,
+    effect: &LinkEffect,
+    rules: &mut Vec<Rule>,
+) {
+    let host = |name: &str| if name == ANY_HOST { None } else { hosts.net.resolve(name) };
+    let (a, b) = (host(a), host(b));
+    if *dir != Direction::Backward {
+        rules.push(Rule { from: a, to: b, effect: effect.clone() });
+    }
+    if *dir != Direction::Forward {
+        rules.push(Rule { from: b, to: a, effect: effect.clone() });
+    }
+}
+
+pub(crate) fn active_faults(hosts: &Hosts) -> Vec<FaultEntry> {
+    let name = |host: u32| hosts.net.hosts[host as usize].name.clone();
+    let entry = |active: &Active| FaultEntry {
+        number: active.number,
+        fault: active.fault.clone(),
+        scope: active.fault.scope(),
+        since_us: active.since_us,
+        until_us: active.until_us,
+        text: fault_text(hosts, active),
+        icon: active.fault.icon(),
+        stops: active.fault.takes_down() || active.fault.stops(),
+        undo: fault_undo(active),
+        sides: match active.fault.parts() {
+            Some(Shape::OneWay { .. }) => Vec::new(),
+            _ => active.groups.iter().map(|group| group.iter().map(|&host| name(host)).collect()).collect(),
+        },
+    };
+    hosts.faults.iter().map(entry).collect()
+}

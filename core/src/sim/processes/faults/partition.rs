@@ -1,0 +1,114 @@
+//! Partitions: which host is on which side.
+
+use super::Active;
+use crate::sim::model::fault::Shape;
+use crate::sim::processes::hosts::Hosts;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// Nodes that are masters by their own word and have slots (all masters, where none has any), in the order of the setup.
+fn masters(hosts: &Hosts) -> Vec<u32> {
+    let mut masters = Vec::new();
+    let mut slots = Vec::new();
+    for (index, process) in hosts.procs.iter().enumerate() {
+        let Some(node) = process.node() else { continue };
+        if node.status().master.is_some() {
+            continue;
+        }
+        masters.push(index as u32);
+        let own = node.cluster_view().and_then(|c| c.nodes.into_iter().find(|n| n.myself));
+        if own.is_some_and(|n| !n.slots.is_empty()) {
+            slots.push(index as u32);
+        }
+    }
+    if slots.is_empty() { masters } else { slots }
+}
+
+/// Settles the shape of a partition as the world is now: its groups as numbers of hosts.
+///
+/// # Errors
+/// Why there is no such partition here.
+pub(crate) fn sides(hosts: &Hosts, shape: &Shape) -> Result<Vec<Vec<u32>>, String> {
+    let all: Vec<u32> = hosts.present().map(|(node, _)| node).collect();
+    if all.len() < 2 && !matches!(shape, Shape::Groups { .. } | Shape::OneWay { .. }) {
+        return Err("a single node cannot be partitioned; name groups of hosts".into());
+    }
+    let rest = |taken: &[u32]| all.iter().copied().filter(|n| !taken.contains(n)).collect::<Vec<_>>();
+    let every_second = |nodes: Vec<u32>| {
+        let (a, b): (Vec<_>, Vec<_>) = nodes.into_iter().enumerate().partition(|(i, _)| i % 2 == 0);
+        let plain = |side: Vec<(usize, u32)>| side.into_iter().map(|(_, n)| n).collect();
+        vec![plain(a), plain(b)]
+    };
+    let groups = match shape {
+        Shape::Groups { groups } | Shape::OneWay { groups } => named_groups(hosts, groups)?,
+        Shape::Halves => every_second(all.clone()),
+        Shape::Minority | Shape::Majority => {
+            let masters = masters(hosts);
+            let count = match shape {
+                Shape::Minority => masters.len().saturating_sub(1) / 2,
+                _ => masters.len() / 2 + 1,
+            };
+            if count == 0 || count > masters.len() || count == all.len() {
+                return Err(format!(
+                    "{} running masters out of {} nodes cannot be split this way; name the groups",
+                    masters.len(),
+                    all.len()
+                ));
+            }
+            let alone = masters[..count].to_vec();
+            vec![rest(&alone), alone]
+        }
+        Shape::Bridge { node } => {
+            let between = match node {
+                Some(name) => hosts.node_named(name)?,
+                None => all[all.len() - 1],
+            };
+            if all.len() < 3 {
+                return Err("a bridge needs a node on each side, so at least three nodes".into());
+            }
+            every_second(rest(&[between]))
+        }
+    };
+    Ok(groups)
+}
+
+fn named_groups(hosts: &Hosts, groups: &[Vec<String>]) -> Result<Vec<Vec<u32>>, String> {
+    if groups.len() > usize::from(u16::MAX) {
+        return Err(format!("a partition can have at most {} groups", u16::MAX));
+    }
+    let mut seen = OrdSet::new();
+    let mut found = Vec::with_capacity(groups.len());
+    for group in groups {
+        let mut members = Vec::with_capacity(group.len());
+        for name in group {
+            let host = hosts.host_named(name)?;
+            if !seen.insert(host) {
+                return Err(format!("{name} is in two groups of the partition; leave it in one"));
+            }
+            members.push(host);
+        }
+        found.push(members);
+    }
+    if found.len() == 1 {
+        found.push(hosts.present().map(|(node, _)| node).filter(|n| !seen.contains(n)).collect());
+    }
+    if found.iter().filter(|group| !group.is_empty()).count() < 2 {
+        return Err("a partition needs at least two groups with a host in each; add one".into());
+    }
+    Ok(found)
+}
+
+pub(crate) fn groups(hosts: &Hosts) -> Vec<Vec<String>> {
+    let mut sides: OrdMap<Vec<usize>, Vec<String>> = Default::default();
+    let both_ways = |f: &&Active| f.fault.parts().is_some_and(|shape| !matches!(shape, Shape::OneWay { .. }));
+    let walls: Vec<&Active> = hosts.faults.iter().filter(both_ways).collect();
+    for (index, host) in hosts.net.hosts.iter().enumerate() {
+        let side = |wall: &&Active| {
+            wall.groups.iter().position(|g| g.contains(&(index as u32))).map_or(0, |at| at + 1)
+        };
+        let key: Vec<usize> = walls.iter().map(side).collect();
+        if key.iter().any(|&side| side > 0) {
+            sides.entry(key).or_default().push(host.name.clone());
+        }
+    }
+    sides.into_values().collect()
+}

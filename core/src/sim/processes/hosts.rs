@@ -1,0 +1,323 @@
+//! The hosts of a world, with the scheduler and the network between them. Every higher layer works on this state.
+//!
+//! Nodes and their hosts have the same numbers. The hosts of clients follow them, and have no process.
+
+use crate::cost::CostModel;
+use crate::event::Event;
+use crate::host::Now;
+use crate::node::Node;
+use crate::sentinel::view::{MasterView, Place, SentinelView};
+use crate::sim::compat::manifest::without_manifest;
+use crate::sim::compat::setup::Setup;
+use crate::sim::drivers::scenario::show_name;
+use crate::sim::machines::disk::DurableChange;
+use crate::sim::machines::net::Net;
+use crate::sim::machines::queue::{Ev, Sched};
+use crate::sim::machines::trace::{self, Tag, TraceKind};
+use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::observation::Life;
+use crate::sim::model::program::ProgramKind;
+use crate::sim::processes::conf::MarkChange;
+use crate::sim::processes::faults::Faults;
+use crate::sim::processes::formed::{Formed, Images};
+use crate::sim::processes::origin::Origin;
+use crate::sim::processes::process::{LogLine, Process};
+use crate::sim::processes::program::Running;
+use crate::sim::processes::tape::{Tape, TapeKind};
+use crate::sim::support::text::no_node;
+use std::borrow::Cow;
+use std::mem::ManuallyDrop;
+use std::rc::Rc;
+
+/// All hosts, their processes, and the faults that affect them.
+#[derive(Clone)]
+pub(crate) struct Hosts {
+    /// The nodes as they were added. Removed nodes keep their places.
+    pub setup: Rc<Setup>,
+    pub origin: Rc<Origin>,
+    pub s: Sched,
+    pub net: Net,
+    /// The world drops these: see its `Drop`.
+    pub procs: ManuallyDrop<Vec<Process>>,
+    pub faults: Faults,
+    pub tape: Tape,
+    pub next_pid: u32,
+    /// The number of the last log line of any node.
+    pub log_lines: u64,
+    /// The nodes that have logged since the recorder's last call; `None` without a recorder.
+    pub logged: Option<Vec<u32>>,
+    pub recording_changes: bool,
+    pub changes: Vec<DurableChange>,
+}
+
+impl Hosts {
+    /// Creates the hosts of a setup, with their files. No process runs yet.
+    pub fn new(setup: Rc<Setup>, images: &Images, formed: Option<&Formed>) -> Hosts {
+        let (mut s, mut net) = (Sched::new(setup.seed), Net::new(setup.net.clone()));
+        s.now_us = setup.start_us;
+        let (mut procs, mut disks, has_pods) = (Vec::new(), Vec::new(), setup.has_manifest());
+        for (index, node) in setup.nodes.iter().enumerate() {
+            net.add_host(node.name.clone(), node.ip.clone());
+            let mut process = Process::new(node, &setup);
+            let (disk, files) = (&mut process.disk, images.get(&node.name));
+            for (path, bytes) in files.into_iter().flatten() {
+                disk.preload(path, bytes);
+            }
+            if files.is_none_or(|files| !files.contains_key(CONF_PATH)) {
+                let conf = if has_pods { without_manifest(&node.conf).into() } else { Cow::from(&node.conf) };
+                disk.preload(CONF_PATH, conf.as_bytes());
+            }
+            disks.extend(files.map(|_| (index, disk.clone())));
+            // The origin needs no nodes.conf that the setup generates again.
+            if let Some((path, text)) = formed.and_then(|formed| formed.nodes_conf(index)) {
+                disk.preload(path, text.as_bytes());
+            }
+            process.keep_marks(MarkChange::Chosen);
+            procs.push(process);
+        }
+        Hosts {
+            origin: Rc::new(Origin { setup: setup.clone(), disks }),
+            setup,
+            s,
+            net,
+            procs: ManuallyDrop::new(procs),
+            faults: Faults::default(),
+            tape: Tape::default(),
+            next_pid: PID_FIRST,
+            log_lines: 0,
+            logged: None,
+            recording_changes: false,
+            changes: Vec::new(),
+        }
+    }
+
+    pub fn node_index(&self, name: &str) -> Option<u32> {
+        self.procs.iter().position(|p| p.name == name).map(|i| i as u32)
+    }
+
+    pub fn node_named(&self, name: &str) -> Result<u32, String> {
+        match self.node_index(name) {
+            Some(index) if self.is_removed(index) => {
+                Err(format!("{name} was removed; `add-node {}` creates a new one", show_name(name)))
+            }
+            index => index.ok_or_else(|| {
+                no_node(name, &self.present().map(|(_, process)| &*process.name).collect::<Vec<_>>())
+            }),
+        }
+    }
+
+    pub fn host_named(&self, name: &str) -> Result<u32, String> {
+        self.net.resolve(name).ok_or_else(|| {
+            format!("there is no host `{name}`; a host is a node or a client, by name or address")
+        })
+    }
+
+    pub fn node_of_id(&self, id: &str) -> Option<u32> {
+        let has = |p: &Process| p.cluster_id().is_some_and(|name| name.as_str() == id);
+        self.procs.iter().position(has).map(|i| i as u32)
+    }
+
+    pub fn node_of_address(&self, host: &str, port: u16) -> Option<u32> {
+        self.net.reach(host, port).filter(|&index| self.program_of(index).is_some())
+    }
+
+    pub fn node_at_place(&self, (ip, port): &Place) -> Option<u32> {
+        self.node_of_address(ip, *port).filter(|&node| self.procs[node as usize].port == *port)
+    }
+
+    pub fn name_at_place(&self, place: &Place) -> String {
+        let name = self.node_at_place(place).map(|node| self.name_of_host(node).to_owned());
+        name.unwrap_or_else(|| format!("{}:{}", place.0, place.1))
+    }
+
+    pub fn name_of_host(&self, host: u32) -> &str {
+        self.net.hosts.get(host as usize).map_or("", |host| host.name.as_str())
+    }
+
+    pub fn program_of(&self, host: u32) -> Option<ProgramKind> {
+        self.procs.get(host as usize).map(|process| process.kind)
+    }
+
+    pub fn is_removed(&self, node: u32) -> bool {
+        self.procs.get(node as usize).is_some_and(|process| process.removed)
+    }
+
+    /// The processes of the nodes that were not removed, with their numbers.
+    pub fn present(&self) -> impl Iterator<Item = (u32, &Process)> {
+        (0..).zip(&*self.procs).filter(|(_, process)| !process.removed)
+    }
+
+    /// The processes whose programs have keys, running or not.
+    pub fn data_procs(&self) -> impl Iterator<Item = &Process> {
+        self.procs.iter().filter(|process| process.kind.holds_data() && !process.removed)
+    }
+
+    pub fn sentinels(&self) -> impl Iterator<Item = u32> {
+        self.present().filter(|(_, process)| process.kind == ProgramKind::Sentinel).map(|(index, _)| index)
+    }
+
+    pub fn node(&self, name: &str) -> Option<&Node> {
+        self.procs[self.node_index(name)? as usize].node()
+    }
+
+    pub fn node_at(&self, node: u32) -> Option<&Node> {
+        self.procs.get(node as usize)?.node()
+    }
+
+    pub fn sentinel_node(&self, index: u32) -> Option<&Node> {
+        match &self.procs.get(index as usize)?.program {
+            Some(Running::Sentinel(node)) => Some(node),
+            _ => None,
+        }
+    }
+
+    pub fn sentinel_view(&self, index: u32) -> Option<SentinelView> {
+        Some(self.sentinel_node(index)?.sentinel()?.view(self.clocks_of(index).wall_ms()))
+    }
+
+    pub fn sentinel_belief(&self, index: u32, name: Option<&str>) -> Option<MasterView> {
+        self.sentinel_view(index)?
+            .masters
+            .into_iter()
+            .find(|master| name.is_none_or(|name| name == master.name))
+    }
+
+    /// The number of the node that a replica follows.
+    pub fn master_of(&self, node: &Node) -> Option<u32> {
+        let master = node.replication().master.as_ref()?;
+        self.node_of_address(&master.host, master.port)
+    }
+
+    pub fn master_followed_by(&self, replica: u32) -> Option<u32> {
+        let node = self.node_at(replica)?;
+        if let Some(cluster) = node.cluster() {
+            return self.node_of_id(cluster.nodes()[cluster.myself().slaveof?].name.as_str());
+        }
+        let link = node.replication().master.as_ref()?;
+        self.node_of_address(&link.host, link.port)
+            .filter(|&node| self.procs[node as usize].port == link.port)
+    }
+
+    pub fn clocks_of(&self, node: u32) -> Now {
+        self.procs.get(node as usize).map(|p| p.clock.now(self.s.now_us)).unwrap_or_default()
+    }
+
+    pub fn conf_on_disk(&self, node: u32) -> String {
+        let bytes = self.procs[node as usize].disk.read_file(CONF_PATH).unwrap_or_default();
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+
+    /// Returns true if the world has the cost model of the first recordings. These keep their hashes only if a removed node's name
+    /// resolves and accept queues have no limit.
+    pub fn is_as_first_recorded(&self) -> bool {
+        self.setup.cpu.model() == CostModel::Original
+    }
+
+    pub fn log(&mut self, index: u32, level: crate::host::LogLevel, text: String) {
+        let now = self.s.now_us;
+        self.s.trace.fold(Tag::Log, now, u64::from(index), level as u64);
+        self.s.trace.fold_bytes(text.as_bytes());
+        self.s.trace.note(now, || TraceKind::Log { node: index, level, text: trace::cut(text.clone()) });
+        self.log_lines += 1;
+        if let Some(logged) = &mut self.logged {
+            logged.push(index);
+        }
+        let process = &mut self.procs[index as usize];
+        let wall_us = process.clock.now(now).wall_us;
+        process.keep_log_line(LogLine {
+            number: self.log_lines,
+            at_us: now,
+            wall_us,
+            pid: process.pid,
+            level,
+            text,
+        });
+    }
+
+    pub fn node_event(&mut self, index: u32, event: Event) {
+        let now = self.s.now_us;
+        self.s.trace.note(now, || TraceKind::Node { node: index, event: event.clone() });
+        // A report is no change of state, and a failure in a large cluster brings very many.
+        if !matches!(event, Event::Report { .. }) {
+            self.s.trace.fold(Tag::NodeEvent, now, u64::from(index), 0);
+            self.tape.push(now, Some(index), TapeKind::Node { event });
+        }
+    }
+
+    pub fn set_life(&mut self, index: u32, life: Life) {
+        let now = self.s.now_us;
+        let process = &mut self.procs[index as usize];
+        process.life = life.clone();
+        process.since_us = now;
+        self.s.trace.fold(Tag::Life, now, u64::from(index), life_number(&life));
+        self.s.trace.note(now, || TraceKind::Process { node: index, life: life.clone() });
+        self.tape.push(now, Some(index), TapeKind::Process { life });
+    }
+
+    /// Tells the trace who is who.
+    pub fn name_hosts(&mut self) {
+        self.s.trace.name_hosts(self.net.hosts.iter().map(|host| host.name.as_str()));
+    }
+
+    /// Keeps in mind which node id a process has.
+    pub fn know_id(&mut self, index: u32, node: &Node) {
+        let Some(name) = node.cluster().map(|cluster| cluster.myself().name) else { return };
+        self.procs[index as usize].last_id = Some(name);
+        self.s.trace.know(index, name.as_str());
+    }
+
+    /// Keeps in mind which id a Sentinel has, and which node its event is about.
+    pub fn know_sentinel(&mut self, index: u32, node: &Node, event: &crate::event::SentinelEvent) {
+        let about = event.about.as_ref().and_then(|place| Some((place, self.node_at_place(place)?)));
+        if let Some(sentinel) = node.sentinel() {
+            self.s.trace.know_sentinel(index, sentinel.id(), about);
+        }
+    }
+
+    pub fn collect_changes(&mut self, index: u32) {
+        if !self.recording_changes {
+            return;
+        }
+        let process = &mut self.procs[index as usize];
+        for (path, kind) in process.disk.take_changes() {
+            self.changes.push(DurableChange { node: process.name.clone(), path, kind });
+        }
+    }
+
+    /// Sees to it that the outputs of the turn under way are carried out and that what waits is looked at.
+    pub fn schedule_turn_end(&mut self, index: u32) {
+        let process = &mut self.procs[index as usize];
+        let at = process.busy_until_us.max(self.s.now_us);
+        if process.blocked_on.is_none() && process.free_at_us.is_none_or(|set| set > at) {
+            process.free_at_us = Some(at);
+            self.s.at(at, Ev::Free { node: index });
+        }
+    }
+
+    /// Puts a node's timer into the queue, unless an earlier one is there: that one will look again.
+    pub fn set_timer(&mut self, index: u32) {
+        let process = &mut self.procs[index as usize];
+        let Some(at) = process.due_us().filter(|_| process.blocked_on.is_none()) else { return };
+        // A node that always wants another turn at once does not stop the world.
+        let at = at.max(self.s.now_us + 1).max(process.busy_until_us);
+        if process.wake_at_us.is_none_or(|set| set > at) {
+            process.wake_at_us = Some(at);
+            self.s.at(at, Ev::Wake { node: index });
+        }
+    }
+}
+
+/// The first process id of a world; each start of a process takes the next.
+const PID_FIRST: u32 = 1000;
+
+/// What stands for a life in the hash of a run. The reason of a refusal gets there with the log.
+fn life_number(life: &Life) -> u64 {
+    match life {
+        Life::Running => 0,
+        Life::Paused => 1,
+        Life::Killed => 2,
+        Life::PowerLost => 3,
+        Life::Refused { .. } => 4,
+        Life::Exited { code } => 5 + u64::from(code.cast_unsigned()),
+    }
+}

@@ -1,0 +1,85 @@
+//! The latest changes of state, which the page shows as its timeline.
+
+use crate::event::Event;
+use crate::sim::model::fault::Fault;
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::Action;
+use crate::sim::support::chunks::Chunks;
+use serde::Serialize;
+
+/// How many changes the tape keeps.
+pub const TAPE_LEN_MAX: usize = 10_000;
+
+/// A change of state, for the tape under the stage.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct TapeChange {
+    /// Its number in this run, from 1.
+    pub number: u64,
+    /// When, in virtual microseconds.
+    pub at_us: u64,
+    /// The node that it is about.
+    pub node: Option<u32>,
+    /// What changed.
+    #[serde(flatten)]
+    pub what: TapeKind,
+}
+
+/// What can change.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum TapeKind {
+    /// A process began, stopped, went on or ended.
+    Process {
+        /// Its life now.
+        life: Life,
+    },
+    /// A node said something about itself.
+    Node {
+        /// The event as the node reported it.
+        event: Event,
+    },
+    /// Something was done from outside.
+    Action {
+        /// The action as it was carried out.
+        action: Action,
+    },
+    /// A fault ended by itself.
+    FaultOver {
+        /// Its number.
+        number: u32,
+        /// What it was.
+        fault: Fault,
+    },
+}
+
+/// The changes of state of a run, the latest of them.
+#[derive(Clone, Default)]
+pub(crate) struct Tape {
+    changes: Chunks<TapeChange>,
+    last: u64,
+}
+
+impl Tape {
+    /// How many changes this tape keeps that `other` does not share with it.
+    pub fn unshared(&self, other: &Tape) -> usize {
+        self.changes.unshared(&other.changes).count()
+    }
+
+    /// The number of the latest change.
+    pub fn last(&self) -> u64 {
+        self.last
+    }
+
+    /// Returns the changes with a greater number, oldest first.
+    pub fn after(&self, number: u64) -> impl Iterator<Item = &TapeChange> {
+        self.changes.iter_from(self.changes.partition_point(|change| change.number <= number))
+    }
+
+    pub fn push(&mut self, at_us: u64, node: Option<u32>, what: TapeKind) {
+        self.last += 1;
+        if self.changes.len() == TAPE_LEN_MAX {
+            self.changes.drop_first();
+        }
+        self.changes.push(TapeChange { number: self.last, at_us, node, what });
+    }
+}

@@ -1,0 +1,252 @@
+//! Terminals, plain clients, workloads and apps.
+
+use crate::host::NetError;
+use crate::resp::Value;
+use crate::sim::clients::app::{AppLine, AppView, Runner};
+use crate::sim::clients::form::FormationStatus;
+use crate::sim::clients::slot_move::SlotMove;
+use crate::sim::clients::terminal::{Answer, TermLine};
+use crate::sim::clients::workload::history::PendingOp;
+use crate::sim::clients::workload::stats::{Measured, WorkloadStats};
+use crate::sim::clients::workload::traffic::Traffic;
+use crate::sim::clients::workload::{GivenMaster, History};
+use crate::sim::model::op::{Action, Target};
+use crate::sim::model::workload::Workload;
+use crate::sim::support::histogram::Histogram;
+use crate::sim::world::World;
+use std::rc::Rc;
+
+impl World {
+    /// Opens a terminal; the number is for [`World::type_line`] and [`World::take_terminal_output`].
+    ///
+    /// # Errors
+    /// If there is no such node.
+    pub fn terminal(&mut self, target: Target) -> Result<u32, String> {
+        let made = self.act(Action::OpenTerminal { target })?;
+        made.ok_or_else(|| "no terminal was created".to_string())
+    }
+
+    /// Types a line into a terminal and presses Enter. A line typed while a command runs waits for its turn.
+    ///
+    /// # Errors
+    /// If there is no such terminal, or the line is too long.
+    pub fn type_line(&mut self, terminal: u32, line: &str) -> Result<(), String> {
+        self.act(Action::TypeLine { terminal, line: line.to_string() }).map(|_| ())
+    }
+
+    /// Adds a plain client on a host of its own.
+    ///
+    /// # Errors
+    /// If the name is taken.
+    pub fn client(&mut self, name: &str) -> Result<u32, String> {
+        self.act(Action::AddClient { name: name.to_string() })?
+            .ok_or_else(|| "no client was created".to_string())
+    }
+
+    /// Connects a plain client to a node's RESP port, in place of the connection it has.
+    ///
+    /// # Errors
+    /// If there is no such client or node.
+    pub fn connect(&mut self, client: u32, node: &str) -> Result<(), String> {
+        self.act(Action::Connect { client, node: node.to_string() }).map(|_| ())
+    }
+
+    /// Sends bytes over a plain client's connection.
+    ///
+    /// # Errors
+    /// If there is no such client.
+    pub fn send(&mut self, client: u32, bytes: &[u8]) -> Result<(), String> {
+        self.act(Action::Send { client, bytes: bytes.to_vec() }).map(|_| ())
+    }
+
+    /// Starts a workload on a host with its name; gives its number among the clients. One that was stopped begins again under its
+    /// number, at once: its clients are started anew, and nobody waits any more for what was under way.
+    ///
+    /// # Errors
+    /// What is wrong with it, or that the name is taken.
+    pub fn start_workload(&mut self, name: &str, workload: Workload) -> Result<u32, String> {
+        let action = Action::StartWorkload { name: name.to_string(), workload: Box::new(workload) };
+        self.act(action)?.ok_or_else(|| "no workload was created".to_string())
+    }
+
+    /// Lets a workload come to its end.
+    ///
+    /// # Errors
+    /// If there is no such workload, or it has ended.
+    pub fn stop_workload(&mut self, name: &str) -> Result<(), String> {
+        self.act(Action::StopWorkload { name: name.to_string() }).map(|_| ())
+    }
+
+    /// Lets a runner answer for the apps of this world and of all its later states.
+    pub fn run_apps_with(&mut self, runner: Rc<dyn Runner>) {
+        self.clients.run_apps_with(runner)
+    }
+
+    /// Whether the next event is a turn that the runner has not answered yet. It is asked for it.
+    pub fn waits_for_app(&self) -> bool {
+        self.clients.waits_for_app(&self.hosts)
+    }
+
+    /// The number of an app among the clients. Host names know no letter case.
+    pub fn app_number(&self, name: &str) -> Option<u32> {
+        self.clients.app_number(&self.hosts, name)
+    }
+
+    /// All apps, in the order in which they were first started.
+    pub fn apps(&self) -> Vec<AppView> {
+        self.clients.apps(&self.hosts)
+    }
+
+    /// The app with this number among the clients.
+    pub fn app_view(&self, client: u32) -> Option<AppView> {
+        self.clients.app_view(&self.hosts, client)
+    }
+
+    /// The last [`LOG_LINES_MAX`] lines that an app has printed since its start, oldest first.
+    pub fn app_log(&self, name: &str) -> impl DoubleEndedIterator<Item = &AppLine> + use<'_> {
+        self.clients.app_log(&self.hosts, name)
+    }
+
+    /// How far the forming of the cluster is; `None` if the setup asks for none.
+    pub fn formation(&self) -> Option<FormationStatus> {
+        self.clients.formation()
+    }
+
+    /// What a terminal has printed since the last call.
+    pub fn take_terminal_output(&mut self, terminal: u32) -> Vec<TermLine> {
+        self.clients.take_terminal_output(terminal)
+    }
+
+    /// What came back for the last line that a terminal took, whether its output was taken or not.
+    pub fn terminal_answer(&self, terminal: u32) -> Option<Answer> {
+        self.clients.terminal_answer(terminal)
+    }
+
+    /// What stands before the cursor of a terminal: `10.0.0.1:7001> `, `not connected> `.
+    pub fn terminal_prompt(&self, terminal: u32) -> String {
+        self.clients.terminal_prompt(terminal)
+    }
+
+    /// Whether a terminal waits for a reply, or has lines that wait.
+    pub fn terminal_busy(&self, terminal: u32) -> bool {
+        self.clients.terminal_busy(terminal)
+    }
+
+    /// The node that a terminal is connected to or was last, by address `ip:port`.
+    pub fn terminal_address(&self, terminal: u32) -> Option<String> {
+        self.clients.terminal_address(terminal)
+    }
+
+    /// The replies that a plain client has received since the last call.
+    pub fn take_replies(&mut self, client: u32) -> Vec<Value> {
+        self.clients.take_replies(client)
+    }
+
+    /// Has a plain client keep the bytes that it receives from now on, in place of the replies that they are: for who hands them on to a
+    /// client library. Never changes the run.
+    pub fn keep_bytes(&mut self, client: u32) {
+        self.clients.keep_bytes(client)
+    }
+
+    /// Whether a client's connection stands.
+    pub fn client_connected(&self, client: u32) -> bool {
+        self.clients.client_connected(client)
+    }
+
+    /// Whether such a client has received bytes since they were taken last.
+    pub fn has_bytes(&self, client: u32) -> bool {
+        self.clients.has_bytes(client)
+    }
+
+    /// The bytes that such a client has received since the last call.
+    pub fn take_bytes(&mut self, client: u32) -> Vec<u8> {
+        self.clients.take_bytes(client)
+    }
+
+    /// How a plain client's connection ended, if it has.
+    pub fn client_ended(&self, client: u32) -> Option<NetError> {
+        self.clients.client_ended(client)
+    }
+
+    /// The move that runs, or else the last one.
+    pub fn slot_move(&self) -> Option<SlotMove> {
+        self.clients.slot_move()
+    }
+
+    /// Whether a move runs.
+    pub fn moves_slots(&self) -> bool {
+        self.clients.moves_slots()
+    }
+
+    /// How many commands and replies all moves have had.
+    pub fn slot_move_line_count(&self) -> u64 {
+        self.clients.slot_move_line_count()
+    }
+
+    /// The commands and replies after the first `seen`, as a terminal prints them, each with the number of its node. Only the last few hundred
+    /// are kept.
+    pub fn slot_move_lines(&self, seen: u64) -> impl Iterator<Item = &(u32, TermLine)> {
+        self.clients.slot_move_lines(seen)
+    }
+
+    /// How long the clients of all workloads have waited, in microseconds, for each operation that a node answered in the last five to ten
+    /// virtual seconds: since it was sent to that node, so that one node's delay does not show at another. Never changes the run.
+    pub fn answers(&self, node: u32) -> Histogram {
+        self.clients.answers(&self.hosts, node)
+    }
+
+    /// Which Sentinel gave which address last to a client of a workload. `None` before the first answer, and if they ask no Sentinels.
+    pub fn workload_master(&self, name: &str) -> Option<GivenMaster> {
+        self.clients.workload_master(name)
+    }
+
+    /// The figures of a workload, of one that has ended as well.
+    pub fn workload_stats(&self, name: &str) -> Option<WorkloadStats> {
+        self.clients.workload_stats(&self.hosts, name)
+    }
+
+    /// The figures of all workloads together.
+    pub fn workload_totals(&self) -> WorkloadStats {
+        self.clients.workload_totals(&self.hosts)
+    }
+
+    /// What all workloads together measured in one of the last [`WINDOW_S`](crate::sim::clients::workload::stats::WINDOW_S) seconds of virtual time.
+    pub fn workload_second(&self, at_s: u64) -> Measured {
+        self.clients.workload_second(at_s)
+    }
+
+    /// The names of all workloads, in the order in which they were first started.
+    pub fn workloads(&self) -> Vec<String> {
+        self.clients.workloads()
+    }
+
+    /// Whether any workload runs.
+    pub fn is_under_load(&self) -> bool {
+        self.clients.is_under_load()
+    }
+
+    /// The nodes that the clients of a workload ask first, by name.
+    pub fn workload_seeds(&self, name: &str) -> Option<Vec<String>> {
+        self.clients.workload_seeds(&self.hosts, name)
+    }
+
+    /// Begins or ceases to keep the operations of all workloads with their outcomes. Never changes the run.
+    pub fn record_history(&mut self, on: bool) {
+        self.clients.record_history(on)
+    }
+
+    /// The operations that have ended since the last call, if [`World::record_history`] asked for them.
+    pub fn take_history(&mut self) -> History {
+        self.clients.take_history()
+    }
+
+    /// The operations that are under way.
+    pub fn pending_operations(&self) -> Vec<PendingOp> {
+        self.clients.pending_operations()
+    }
+
+    /// What there is to draw of each workload, in the order in which they were first started. Never changes the run.
+    pub fn traffic(&self) -> Vec<Traffic> {
+        self.clients.traffic(&self.hosts)
+    }
+}

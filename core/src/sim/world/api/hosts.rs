@@ -1,0 +1,325 @@
+//! The run, its nodes and their hosts.
+
+use crate::host::Now;
+use crate::host::resolver::LookupError;
+use crate::node::Node;
+use crate::node::scale::SizeView;
+use crate::sentinel::view::{MasterView, Place, SentinelView};
+use crate::sim::compat::setup::Setup;
+use crate::sim::compat::versions::{distinct, phrase};
+use crate::sim::model::machine::Machine;
+use crate::sim::model::op::{Action, ActionRecord};
+use crate::sim::model::program::ProgramKind;
+use crate::sim::processes::faults::partition::groups;
+use crate::sim::processes::faults::{self, FaultEntry};
+use crate::sim::processes::memory::view::{memory_trouble, memory_view};
+use crate::sim::processes::memory::{MemoryEvent, MemoryView};
+use crate::sim::processes::origin::{self, FirstFile};
+use crate::sim::processes::process::LogLine;
+use crate::sim::processes::supervisor::SupervisorView;
+use crate::sim::processes::supervisor::view::{supervisor_plan, supervisor_view};
+use crate::sim::processes::zones::{self, Zone};
+use crate::sim::processes::{lookup, named_masters, startup};
+use crate::sim::support::chunks::Chunks;
+use crate::sim::world::World;
+use crate::sim::world::handover::{self, Handover};
+use crate::version::Version;
+
+impl World {
+    /// The number of a node.
+    pub fn node_index(&self, name: &str) -> Option<u32> {
+        self.hosts.node_index(name)
+    }
+
+    /// The number of the node that has a 40-character node id, or had it when it ran last.
+    pub fn node_of_id(&self, id: &str) -> Option<u32> {
+        self.hosts.node_of_id(id)
+    }
+
+    /// The number of the node that is reached at a port of a host, which is a name or an address.
+    pub fn node_of_address(&self, host: &str, port: u16) -> Option<u32> {
+        self.hosts.node_of_address(host, port)
+    }
+
+    /// The node that is at a place which a Sentinel names.
+    pub fn node_at_place(&self, place: &Place) -> Option<u32> {
+        self.hosts.node_at_place(place)
+    }
+
+    /// The name of the node at a place, or else the address.
+    pub fn name_at_place(&self, place: &Place) -> String {
+        self.hosts.name_at_place(place)
+    }
+
+    /// The name of a host: a node's or a client's; empty if there is no such host.
+    pub fn name_of_host(&self, host: u32) -> &str {
+        self.hosts.name_of_host(host)
+    }
+
+    /// What the host of this number runs; `None` for the host of a client.
+    pub fn program_of(&self, host: u32) -> Option<ProgramKind> {
+        self.hosts.program_of(host)
+    }
+
+    /// Whether a node was removed. It keeps its number, and has no power and no disk.
+    pub fn is_removed(&self, node: u32) -> bool {
+        self.hosts.is_removed(node)
+    }
+
+    /// The numbers of the nodes that are Sentinels, running or not.
+    pub fn sentinels(&self) -> impl Iterator<Item = u32> {
+        self.hosts.sentinels()
+    }
+
+    /// The Redis server itself, to look at. `None` while its process is not there, and if the node runs another program.
+    pub fn node(&self, name: &str) -> Option<&Node> {
+        self.hosts.node(name)
+    }
+
+    /// As [`World::node`], by number.
+    pub fn node_at(&self, node: u32) -> Option<&Node> {
+        self.hosts.node_at(node)
+    }
+
+    /// The node of a Sentinel whose process is there, for its configuration and its clients.
+    pub fn sentinel_node(&self, index: u32) -> Option<&Node> {
+        self.hosts.sentinel_node(index)
+    }
+
+    /// What a Sentinel believes; `None` while its process is not there.
+    pub fn sentinel_view(&self, index: u32) -> Option<SentinelView> {
+        self.hosts.sentinel_view(index)
+    }
+
+    /// What a Sentinel believes of the master of a name, or of its first master.
+    pub fn sentinel_belief(&self, index: u32, name: Option<&str>) -> Option<MasterView> {
+        self.hosts.sentinel_belief(index, name)
+    }
+
+    /// The node that a replica follows: in a cluster by its id, otherwise by the address that the replica was given.
+    pub fn master_followed_by(&self, replica: u32) -> Option<u32> {
+        self.hosts.master_followed_by(replica)
+    }
+
+    /// What the clocks of a node show.
+    pub fn clocks_of(&self, node: u32) -> Now {
+        self.hosts.clocks_of(node)
+    }
+
+    /// The text of a node's redis.conf or sentinel.conf.
+    #[doc(hidden)]
+    pub fn conf_on_disk(&self, node: u32) -> String {
+        self.hosts.conf_on_disk(node)
+    }
+
+    /// The groups that all partitions together make, by host name; empty without one. Those that no wall stands between are together. Hosts that no partition names are left
+    /// out, and so are partitions that let one way through.
+    pub fn groups(&self) -> Vec<Vec<String>> {
+        groups(&self.hosts)
+    }
+
+    /// The files that the world began with and that its first setup does not give.
+    pub fn first_files(&self) -> Vec<FirstFile<'_>> {
+        origin::first_files(&self.hosts)
+    }
+
+    /// The setup that the world was made of, and behind its nodes those that were added since. Removed nodes keep their places.
+    pub fn setup(&self) -> &Setup {
+        &self.hosts.setup
+    }
+
+    /// The setup that the world began with: without the nodes that were added since, and with those that were removed.
+    pub fn first_setup(&self) -> &Setup {
+        &self.hosts.origin.setup
+    }
+
+    /// Whether it began from files, so that its setup alone does not give it again.
+    pub fn is_restored(&self) -> bool {
+        self.restored
+    }
+
+    /// The present virtual instant in microseconds.
+    pub fn now_us(&self) -> u64 {
+        self.hosts.s.now_us
+    }
+
+    /// How many events have happened.
+    pub fn events(&self) -> u64 {
+        self.events
+    }
+
+    /// How many things have happened: events, and actions from outside. It numbers the states of a run.
+    pub fn steps(&self) -> u64 {
+        self.events + self.actions.len() as u64
+    }
+
+    /// The hash of the run so far: its instants, and every byte sent or written.
+    pub fn hash(&self) -> u64 {
+        self.hosts.s.trace.hash()
+    }
+
+    /// Everything that was done to the world from outside.
+    pub fn actions(&self) -> &Chunks<ActionRecord> {
+        &self.actions
+    }
+
+    /// As [`World::node`], of all nodes in the order of the setup.
+    pub fn nodes(&self) -> impl Iterator<Item = Option<&Node>> {
+        self.hosts.procs.iter().map(|p| p.node())
+    }
+
+    /// The lines that a node's host keeps of its log with a number greater than `after`, oldest first.
+    pub fn log_after(&self, name: &str, after: u64) -> impl DoubleEndedIterator<Item = &LogLine> {
+        let process = self.node_index(name).map(|i| &self.hosts.procs[i as usize]);
+        process.into_iter().flat_map(|p| p.log.iter()).filter(move |line| line.number > after)
+    }
+
+    /// Whether a node has another address than in the setup.
+    pub fn has_new_addresses(&self) -> bool {
+        self.setup().nodes.iter().zip(&*self.hosts.procs).any(|(node, process)| node.ip != process.ip)
+    }
+
+    /// Whether nodes were added or removed since the beginning.
+    pub fn has_other_nodes(&self) -> bool {
+        !std::rc::Rc::ptr_eq(&self.hosts.setup, &self.hosts.origin.setup)
+            || self.hosts.procs.iter().any(|process| process.removed)
+    }
+
+    /// The version of a server or a Sentinel. For one that is down, it is the version of its next start.
+    pub fn version_of(&self, node: &str) -> Option<Version> {
+        Some(self.hosts.procs[self.node_index(node)? as usize].version())
+    }
+
+    /// The versions of its nodes at this instant, each once.
+    pub fn versions(&self) -> Vec<Version> {
+        distinct(self.hosts.present().map(|(_, process)| process.version()))
+    }
+
+    /// The versions that its nodes have had since the run began, each once.
+    pub fn versions_so_far(&self) -> Vec<Version> {
+        distinct(
+            self.hosts
+                .procs
+                .iter()
+                .flat_map(|process| process.started_as.iter().copied())
+                .chain(self.versions()),
+        )
+    }
+
+    /// Names [`World::versions_so_far`] for a verdict about the run: `Valkey 9.1`, or `Redis 7.0 and Valkey 9.1`.
+    pub fn version_phrase(&self) -> String {
+        phrase(&self.versions_so_far())
+    }
+
+    /// The machine of a server or a Sentinel at this instant.
+    pub fn machine_of(&self, node: &str) -> Option<Machine> {
+        Some(self.hosts.procs[self.node_index(node)? as usize].machine)
+    }
+
+    /// The size of a running server, if the simulation has a declared size. [`World::machine_of`] has what was declared.
+    pub fn size_view(&self, node: &str) -> Option<SizeView> {
+        self.node(node)?.size_view()
+    }
+
+    /// The zone that a node was put in.
+    pub fn zone_of(&self, node: u32) -> Option<&str> {
+        self.hosts.procs.get(node as usize)?.zone.as_deref()
+    }
+
+    /// The actions that give a world with the same nodes the same zones.
+    pub fn zone_actions(&self) -> Vec<Action> {
+        let action = |zone: Zone| Action::Zone {
+            zone: zone.name,
+            nodes: zone.nodes.iter().map(|&node| self.name_of_host(node).to_owned()).collect(),
+        };
+        self.zones()
+            .into_iter()
+            .filter(|zone| !zone.is_machine && !self.pods.has_pods())
+            .map(action)
+            .collect()
+    }
+
+    /// What returns at every start of a node: the names of directives, and [`WHOLE_FILE`].
+    #[doc(hidden)]
+    pub fn startup_marks(&self, node: u32) -> Vec<&str> {
+        self.hosts.procs[node as usize].startup_marks().iter().map(String::as_str).collect()
+    }
+
+    /// The active faults, in the order in which they began.
+    pub fn active_faults(&self) -> Vec<FaultEntry> {
+        faults::active_faults(&self.hosts)
+    }
+
+    /// Returns what the DNS faults do to a lookup on a node's host, or on any other host. `Ok(Some(_))` is a stale resolver's address.
+    #[doc(hidden)]
+    pub fn look_up_under_faults(&self, from: Option<u32>, name: &str) -> Result<Option<String>, LookupError> {
+        lookup::look_up_under_faults(&self.hosts, from, name)
+    }
+
+    /// Returns the name that a node is blocked in a lookup of.
+    pub fn hanging_lookup(&self, node: u32) -> Option<&str> {
+        lookup::hanging_lookup(&self.hosts, node)
+    }
+
+    /// The memory of a server's host. `None` for a Sentinel, and for a node without a line `host` in a simulation without a declared size.
+    pub fn memory_view(&self, node: &str) -> Option<MemoryView> {
+        memory_view(&self.hosts, &self.sizes, node)
+    }
+
+    /// The lack of memory that still affects a node: it is down because of it, or its last save, rewrite or full sync has failed.
+    pub fn memory_trouble(&self, node: u32) -> Option<&MemoryEvent> {
+        memory_trouble(&self.hosts, node)
+    }
+
+    /// The master that the running Sentinels name in the group of a server. That may be the server itself, and it may be off.
+    pub fn named_master(&self, server: u32) -> Option<u32> {
+        named_masters::named_master(&self.hosts, server)
+    }
+
+    /// Returns how many of the declared keys are lost. Keys that commands or eviction removed are not, unless they have returned since.
+    pub fn lost_declared_keys(&self) -> u64 {
+        self.sizes.lost_declared_keys(&self.hosts)
+    }
+
+    /// Returns true if any node has had a declared size in this run.
+    pub fn has_declared_size(&self) -> bool {
+        self.sizes.has_declared_size()
+    }
+
+    /// The configuration that an operator edits. Unlike the file on the disk, it lacks what a container has
+    /// rewritten and will forget.
+    #[doc(hidden)]
+    pub fn source_conf(&self, node: u32) -> String {
+        startup::source_conf(&self.hosts, node)
+    }
+
+    /// Returns whether a node starts as a replica even after a failover has promoted it.
+    #[doc(hidden)]
+    pub fn returns_as_replica(&self, node: u32) -> bool {
+        startup::returns_as_replica(&self.hosts, node)
+    }
+
+    /// Returns the state of a node's supervisor, if it has one.
+    pub fn supervisor_view(&self, node: &str) -> Option<SupervisorView> {
+        supervisor_view(&self.hosts, node)
+    }
+
+    /// Returns what a supervisor will do about a node that is down, as a clause.
+    pub fn supervisor_plan(&self, node: u32) -> Option<String> {
+        supervisor_plan(&self.hosts, node)
+    }
+
+    /// The zones, by name. If no node has one and some nodes share a machine, the machines are the zones.
+    pub fn zones(&self) -> Vec<Zone> {
+        zones::zones(&self.hosts)
+    }
+
+    /// What a node hands over at this instant. `wall_us` is what the clocks show where it goes on, in microseconds since the Unix epoch:
+    /// keys that expire keep the time that they have left.
+    ///
+    /// # Errors
+    /// There is no such node, or its process does not run and would not start from its files: the last line of its log.
+    pub fn hand_over(&self, name: &str, wall_us: u64) -> Result<Handover, String> {
+        handover::hand_over(&self.hosts, name, wall_us)
+    }
+}

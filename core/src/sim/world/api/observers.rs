@@ -1,0 +1,344 @@
+//! The trace, the ledger, the checkers and explanations. None of these changes a run.
+
+use crate::resp::Value;
+use crate::sentinel::view::{MasterView, Place};
+use crate::sim::machines::tcp::InFlight;
+use crate::sim::machines::trace::{Trace, TraceFilter, TraceRecord};
+use crate::sim::model::op::Channel;
+use crate::sim::observers::calls::{Caller, Report};
+use crate::sim::observers::check::{Checks, Violation};
+use crate::sim::observers::explain::{Question, Why};
+use crate::sim::observers::ledger::{Entry, Ledger, Ribbon, Searched, Status, Summary, WriteView};
+use crate::sim::observers::obstacle::sentinel::FailoverWait;
+use crate::sim::observers::peek;
+use crate::sim::observers::present::{PresentNodes, present_nodes};
+use crate::sim::observers::users::{UserView, users};
+use crate::sim::observers::view::{
+    ClientEntry, Counters, IN_FLIGHT_MAX, LinkEntry, NodeEntry, PathEntry, WorldView, node_entry,
+};
+use crate::sim::observers::zone_loss::{self, ZoneLoss};
+use crate::sim::processes::faults::FaultEntry;
+use crate::sim::processes::tape::TapeChange;
+use crate::sim::processes::zones::Zone;
+use crate::sim::world::World;
+use vitrine_collections::OrdMap;
+
+impl World {
+    /// The active faults that may keep one node from hearing another.
+    pub fn faults_between(&self, here: u32, there: u32) -> Vec<FaultEntry> {
+        self.explainer().faults_between(here, there)
+    }
+
+    /// The record of what happened.
+    pub fn trace(&self) -> &Trace {
+        &self.hosts.s.trace
+    }
+
+    /// Keeps the last `records` records of the trace from now on; 0 keeps none. Never changes the run.
+    pub fn listen(&mut self, records: usize) {
+        self.listen_to(records, TraceFilter::default());
+    }
+
+    /// The same with only those records that a filter lets through. What is left out is still known as a cause by its number.
+    pub fn listen_to(&mut self, records: usize, filter: TraceFilter) {
+        self.hosts.s.trace.listen(records, filter);
+        self.hosts.name_hosts();
+        for (index, process) in self.hosts.procs.iter().enumerate() {
+            if let Some(id) = process.cluster_id() {
+                self.hosts.s.trace.know(index as u32, id.as_str());
+            }
+        }
+    }
+
+    /// The world as it is now, all of it: with many nodes there are many links. The parts can be had by themselves.
+    pub fn view(&self) -> WorldView {
+        let client = |c: &crate::sim::clients::client::Client| {
+            let host = &self.hosts.net.hosts[c.link.host as usize];
+            ClientEntry {
+                client: c.link.client,
+                name: host.name.clone(),
+                ip: host.ip.clone(),
+                connected: c.link.up,
+            }
+        };
+        let mut links: OrdMap<(u32, u32), (u32, u32)> = OrdMap::new();
+        for (channel, from, to) in self.hosts.net.connections() {
+            let counts = links.entry((from.min(to), from.max(to))).or_default();
+            match channel {
+                Channel::Bus => counts.0 += 1,
+                Channel::Resp => counts.1 += 1,
+            }
+        }
+        WorldView {
+            now_us: self.hosts.s.now_us,
+            hash: format!("{:016x}", self.hash()),
+            seed: self.hosts.setup.seed.to_string(),
+            nodes: self.node_entries(),
+            clients: self.clients.all.iter().map(client).collect(),
+            links: links.into_iter().map(|((a, b), (bus, resp))| LinkEntry { a, b, bus, resp }).collect(),
+            faults: self.active_faults(),
+            paths: self.faulty_paths(),
+            groups: self.groups(),
+            in_flight: self.in_flight(),
+            formation: self.formation(),
+            counters: Counters {
+                events: self.events,
+                events_waiting: self.hosts.s.len(),
+                records: self.hosts.s.trace.last_id(),
+                log_lines: self.hosts.log_lines,
+                actions: self.actions.len(),
+            },
+        }
+    }
+
+    /// The nodes and their hosts, as they are now.
+    pub fn node_entries(&self) -> Vec<NodeEntry> {
+        (0..self.hosts.procs.len() as u32).filter_map(|node| self.node_entry(node)).collect()
+    }
+
+    /// Paths with something wrong but partitions, in the order of their ends.
+    pub fn faulty_paths(&self) -> Vec<PathEntry> {
+        self.hosts.net.paths().into_iter().map(|(from, to, state)| PathEntry { from, to, state }).collect()
+    }
+
+    /// The messages on their way, no more than [`IN_FLIGHT_MAX`].
+    pub fn in_flight(&self) -> Vec<InFlight> {
+        self.hosts.net.in_flight(IN_FLIGHT_MAX)
+    }
+
+    /// The changes of state with a number greater than `after`, oldest first, as far as they are kept.
+    pub fn tape_after(&self, after: u64) -> impl Iterator<Item = &TapeChange> {
+        self.hosts.tape.after(after)
+    }
+
+    /// Returns whether a node holds back its clients' writes, or else all their commands: after CLIENT PAUSE, in a failover or a shutdown.
+    #[doc(hidden)]
+    pub fn pauses_clients(&self, node: u32, writes: bool) -> bool {
+        self.node_at(node).is_some_and(|node| node.paused(writes))
+    }
+
+    /// Why a record came about, in lines for people.
+    pub fn explain(&self, record: u64) -> Vec<String> {
+        self.why(record).map(|why| why.lines()).unwrap_or_default()
+    }
+
+    /// The clients whose calls are followed, in the order of their numbers. There are none without a ledger.
+    pub fn callers(&self) -> Vec<Caller> {
+        self.watch.callers(&self.hosts, &self.clients)
+    }
+
+    /// The calls of one of [`World::callers`]. Never changes the run.
+    pub fn calls(&self, client: u32) -> Option<Report<'_>> {
+        self.watch.calls(&self.hosts, &self.clients, client)
+    }
+
+    /// The record that answers a question; `None` if nobody has listened since it happened, or there is nothing to say.
+    pub fn record_of(&self, question: &Question) -> Option<u64> {
+        self.explainer().record_of(question)
+    }
+
+    /// The record of that number with all that led to it; `None` if it is not kept.
+    pub fn why(&self, record: u64) -> Option<Why> {
+        self.explainer().why(record)
+    }
+
+    /// What a record says, in a sentence without the instant.
+    pub fn sentence(&self, record: &TraceRecord) -> String {
+        self.explainer().sentence(record)
+    }
+
+    /// Where all writes are now; `None` without a ledger.
+    pub fn ledger_summary(&self) -> Option<Summary> {
+        self.watch.ledger_summary(&self.hosts, &self.clients)
+    }
+
+    /// The same without the lost writes one by one.
+    pub fn ledger_counts(&self) -> Option<Summary> {
+        self.watch.ledger_counts(&self.hosts, &self.clients)
+    }
+
+    /// The latest acknowledged writes in so many ticks at the most, of which each stands for as many writes as it takes to have the last
+    /// `window_us` microseconds before the newest in them; `None` without a ledger. Ticks begin at multiples of their size, counted from
+    /// the first write of the run, so what they stand for does not change when more writes come.
+    pub fn ledger_ribbon(&self, ticks_max: usize, window_us: u64) -> Option<Ribbon> {
+        self.watch.ledger_ribbon(&self.hosts, ticks_max, window_us)
+    }
+
+    /// The newest acknowledged writes that are still kept one by one and are so, newest first.
+    pub fn ledger_entries(&self, wanted: fn(Status) -> bool, entries_max: usize) -> Vec<Entry> {
+        self.watch.ledger_entries(&self.hosts, &self.clients, wanted, entries_max)
+    }
+
+    /// The names of the nodes that have any of the acknowledged writes with this status, in the order of the setup.
+    pub fn ledger_holders(&self, status: Status) -> Vec<String> {
+        self.watch.ledger_holders(&self.hosts, status)
+    }
+
+    /// The newest acknowledged write of the client with this number that is kept one by one, with how it is now.
+    pub fn ledger_last_write_of(&self, client: u32) -> Option<(WriteView, Status)> {
+        self.watch.ledger_last_write_of(&self.hosts, &self.clients, client)
+    }
+
+    /// Every write that is kept one by one, with how it is now and the node that owns its slot; those that were not
+    /// acknowledged too.
+    pub fn ledger_writes(&self) -> Vec<(WriteView, Status, Option<String>)> {
+        self.watch.ledger_writes(&self.hosts, &self.clients)
+    }
+
+    /// Begins a new ledger that [`World::search_ledger`] can check. It takes memory for every write, and never changes the run.
+    pub fn keep_searchable_ledger(&mut self) {
+        self.watch.keep_searchable_ledger(&mut self.hosts)
+    }
+
+    /// Compares the ledger with what is in all memories, and with what each disk brings back after a kill and after a loss of power. `None`
+    /// without [`World::keep_searchable_ledger`].
+    pub fn search_ledger(&self) -> Option<Searched> {
+        self.watch.search_ledger(&self.hosts, &self.clients)
+    }
+
+    /// Returns how many of those writes no master serves.
+    #[doc(hidden)]
+    pub fn unserved_writes(&self) -> u64 {
+        self.watch.unserved_writes(&self.hosts)
+    }
+
+    /// What keeps a process from running, as a clause with its name; `None` if it runs.
+    pub fn trouble_of(&self, node: u32) -> Option<String> {
+        self.explainer().trouble_of(node)
+    }
+
+    /// Why nothing comes from another node, in brackets; empty if nothing is in the way. A fault that only may delay or drop a message is
+    /// called a possible cause.
+    pub fn silence_of(&self, here: u32, other: u32) -> String {
+        self.explainer().silence_of(here, other)
+    }
+
+    /// Returns what certainly keeps a node from answering a host, as a clause.
+    #[doc(hidden)]
+    pub fn blocker_of(&self, here: u32, other: u32) -> Option<String> {
+        self.explainer().blocker_of(here, other)
+    }
+
+    /// The name of a replica's master, or the address if no node is there.
+    pub fn master_name(&self, replica: u32) -> String {
+        self.explainer().master_name(replica)
+    }
+
+    /// Whether its master has promised a replica a full resynchronisation.
+    pub fn awaits_snapshot(&self, replica: u32) -> bool {
+        self.explainer().awaits_snapshot(replica)
+    }
+
+    /// What a replica in a full resynchronisation waits for, to follow its name.
+    pub fn needs_copy(&self, replica: u32) -> String {
+        self.explainer().needs_copy(replica)
+    }
+
+    /// What keeps a replica in a cluster from taking over, as a clause that names the rule (`clusterHandleSlaveFailover`); `None` if it has no
+    /// reason to take over.
+    pub fn takeover_obstacle(&self, replica: u32) -> Option<String> {
+        self.explainer().takeover_obstacle(replica)
+    }
+
+    /// Returns the error that a Sentinel gets from a place instead of PONG.
+    #[doc(hidden)]
+    pub fn ping_error(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
+        self.explainer().ping_error(sentinel, master, place)
+    }
+
+    /// Returns what a Sentinel holds against its master, as a clause; `None` if the master sends valid replies in time.
+    #[doc(hidden)]
+    pub fn master_symptom(&self, sentinel: u32, master: &MasterView) -> Option<String> {
+        self.explainer().master_symptom(sentinel, master)
+    }
+
+    /// Returns why a server has not executed the last REPLICAOF of a Sentinel, as a clause; `None` unless it replied with an error.
+    #[doc(hidden)]
+    pub fn order_rejection(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
+        self.explainer().order_rejection(sentinel, master, place)
+    }
+
+    /// Returns the epoch of a Sentinel's last failover and why it fails or has failed, as a clause; `None` if there is no such failure.
+    #[doc(hidden)]
+    pub fn failover_failure(&self, sentinel: u32, master: &MasterView) -> Option<(u64, String)> {
+        self.explainer().failover_failure(sentinel, master)
+    }
+
+    /// Why a Sentinel hears nothing from a place, in brackets; empty if nothing is in the way.
+    pub fn silence_at(&self, sentinel: u32, place: &Place) -> String {
+        self.explainer().silence_at(sentinel, place)
+    }
+
+    /// What keeps a Sentinel from replacing one of its masters, as a clause that names the rule. It is `None` if the Sentinel does not run,
+    /// has no reason to fail over, or is doing so.
+    pub fn failover_obstacle(&self, sentinel: u32) -> Option<String> {
+        self.explainer().failover_obstacle(sentinel)
+    }
+
+    /// The same for one master, with the kind of the obstacle.
+    pub fn failover_wait(&self, sentinel: u32, master: &MasterView) -> Option<(FailoverWait, String)> {
+        self.explainer().failover_wait(sentinel, master)
+    }
+
+    /// What the commands of `lines`, each given by its arguments, would reply on a node at this instant, one after the other on one
+    /// connection that is allowed everything. Nothing of the run changes; a paused process answers too, for its memory is there.
+    ///
+    /// # Errors
+    /// There is no such node, its process does not run, it waits for its disk, or a command would have to wait for something.
+    pub fn peek<A: AsRef<[u8]>>(&self, name: &str, lines: &[Vec<A>]) -> Result<Vec<Value>, String> {
+        peek::peek(&self.hosts, name, lines)
+    }
+
+    /// Returns the nodes that were not removed. [`World::node_entries`] has the removed ones too, so that its positions are node numbers.
+    #[doc(hidden)]
+    pub fn present_nodes(&self) -> PresentNodes {
+        present_nodes(&self.hosts)
+    }
+
+    /// The users of a node by name, whatever its clients may do. `None` while its process does not run.
+    pub fn users(&self, node: &str) -> Option<Vec<UserView>> {
+        users(&self.hosts, node)
+    }
+
+    /// One node and its host, by number.
+    pub fn node_entry(&self, node: u32) -> Option<NodeEntry> {
+        node_entry(&self.hosts, node)
+    }
+
+    /// Keeps a ledger of the writes from now on, or drops it. Never changes the run.
+    pub fn keep_ledger(&mut self, on: bool) {
+        self.watch.keep_ledger(&mut self.hosts, on)
+    }
+
+    /// The ledger, if one is kept.
+    pub fn ledger(&self) -> Option<&Ledger> {
+        self.watch.ledger()
+    }
+
+    /// Checks invariants from now on, or no longer. Never changes the run.
+    pub fn check(&mut self, checks: Option<Checks>) {
+        self.watch.check(&mut self.hosts, checks)
+    }
+
+    /// What was found broken, oldest first; the first of them.
+    pub fn violations(&self) -> &[Violation] {
+        self.watch.violations()
+    }
+
+    /// Checks at once what is only sampled otherwise: replicas at their master's offset have its data, and files that are
+    /// complete bring back what is in memory.
+    pub fn check_now(&mut self) {
+        self.watch.check_now(&self.hosts)
+    }
+
+    /// Gives all nodes a bug, for a test of the checkers.
+    #[cfg(feature = "planted")]
+    pub fn plant(&mut self, bug: crate::planted::Bug) {
+        self.watch.plant(&mut self.hosts, bug)
+    }
+
+    /// What the loss of each of these zones would mean. It is empty if no node runs that could tell.
+    pub fn zone_losses(&self, zones: &[Zone]) -> Vec<ZoneLoss> {
+        zone_loss::zone_losses(&self.hosts, zones)
+    }
+}

@@ -1,0 +1,184 @@
+//! Reads and changes a node's disk from outside its process. Every change goes through `change_disk`, so that the ledger sees it.
+
+use super::World;
+use crate::rng::Rng;
+use crate::sim::machines::disk::{ChangeKind, Disk, DurableChange, same_file};
+use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::files::{FileBody, IMAGE_LEN_MAX};
+use crate::sim::processes::conf::write_mark;
+use crate::sim::processes::process::End;
+use crate::version::Version;
+use std::collections::BTreeMap;
+
+impl World {
+    /// Changes a node's disk from outside of its process, and tells all who must know.
+    pub(crate) fn change_disk(&mut self, index: u32, how: End, change: impl FnOnce(&mut Disk, &mut Rng)) {
+        // A wiped disk keeps its configuration file.
+        if let Some(checker) =
+            self.watch.checker.as_mut().filter(|_| !matches!(how, End::Power(_) | End::Wiped))
+        {
+            checker.disk_changed(index);
+        }
+        let disk = &mut self.hosts.procs[index as usize].disk;
+        let watched = self.watch.ledger.as_mut().map(|ledger| (ledger, disk.clone()));
+        change(disk, &mut self.hosts.s.rng);
+        let machine = self.hosts.procs[index as usize].machine;
+        self.hosts.procs[index as usize].keep_marks(crate::sim::processes::conf::MarkChange::of(&how));
+        if matches!(&how, End::Conf) || matches!(&how, End::Uploaded { path } if same_file(path, CONF_PATH)) {
+            self.hosts.procs[index as usize].keep_source();
+        }
+        if let Some((ledger, before)) = watched {
+            ledger.at(self.hosts.s.now_us, self.hosts.s.trace.last_id());
+            ledger.disk_changed(&self.hosts.procs, index, &before, how);
+        }
+        self.hosts.collect_changes(index);
+        self.machine_changed(index, &machine);
+    }
+
+    /// The kernel of a node writes back what is dirty.
+    pub(crate) fn sync_disk(&mut self, index: u32) {
+        self.hosts.procs[index as usize].disk.write_back();
+        self.hosts.collect_changes(index);
+        self.end_spent_faults(index);
+    }
+
+    /// Takes everything off a node's disk but its redis.conf.
+    pub(crate) fn wipe_disk(&mut self, index: u32) {
+        self.change_disk(index, End::Wiped, |disk, _| {
+            let conf = disk.read_file(CONF_PATH).unwrap_or_default();
+            disk.wipe();
+            disk.preload(CONF_PATH, &conf);
+        });
+    }
+
+    /// Replaces a node's redis.conf.
+    pub(crate) fn write_conf(&mut self, index: u32, conf: &str) {
+        self.change_disk(index, End::Conf, |disk, _| disk.preload(CONF_PATH, conf.as_bytes()));
+    }
+
+    /// Installs another version on a host. A process that is running continues as the old one.
+    pub(crate) fn install(&mut self, index: u32, version: Version) {
+        if self.hosts.procs[index as usize].installed != Some(version) {
+            self.change_disk(index, End::Installed(version), |disk, _| write_mark(disk, version));
+        }
+    }
+
+    /// Puts a file on a node's disk, durable at once.
+    pub(crate) fn upload(&mut self, index: u32, path: &str, body: &FileBody) {
+        let bytes = body.bytes(self.clocks_of(index).wall_us);
+        self.change_disk(index, End::Uploaded { path: path.to_owned() }, |disk, _| {
+            disk.preload(path, &bytes)
+        });
+    }
+
+    /// Deletes a file, or the files of a folder, for good.
+    pub(crate) fn delete_file(&mut self, index: u32, path: &str) {
+        // No unfinished rename brings it back.
+        self.sync_disk(index);
+        self.change_disk(index, End::Deleted { path: path.to_owned() }, |disk, _| disk.delete(path));
+    }
+
+    /// Begins or ceases to note every change of what is durable. Files that are there already are in [`World::durable_image`].
+    pub fn record_durable_changes(&mut self, on: bool) {
+        self.hosts.recording_changes = on;
+        self.hosts.changes.clear();
+        for process in &mut *self.hosts.procs {
+            process.disk.record_changes(on);
+        }
+    }
+
+    /// Whether it does.
+    pub fn records_durable_changes(&self) -> bool {
+        self.hosts.recording_changes
+    }
+
+    /// What became durable since the last call, on all disks, in order: applied to what was there before, it gives what a loss
+    /// of power of the whole cluster at the present virtual instant would leave.
+    pub fn take_durable_changes(&mut self) -> Vec<DurableChange> {
+        std::mem::take(&mut self.hosts.changes)
+    }
+
+    /// The files of a node as a loss of power at this instant would leave them, by path.
+    pub fn durable_image(&self, name: &str) -> Option<BTreeMap<String, Vec<u8>>> {
+        Some(self.hosts.procs[self.node_index(name)? as usize].disk.durable_image())
+    }
+
+    /// All nodes' durable files, by node and path: what [`World::restore`] takes.
+    pub fn durable_images(&self) -> BTreeMap<String, BTreeMap<String, Vec<u8>>> {
+        self.hosts.present().map(|(_, p)| (p.name.clone(), p.disk.durable_image())).collect()
+    }
+
+    /// The nodes and the paths of these files, without their bytes.
+    pub fn durable_paths(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.hosts.procs.iter().flat_map(|p| p.disk.durable_paths().map(|path| (p.name.as_str(), path)))
+    }
+
+    /// The length of a file as a loss of power at this instant would leave it; `None` if it would not be there.
+    pub fn durable_len(&self, name: &str, path: &str) -> Option<u64> {
+        self.hosts.procs[self.node_index(name)? as usize].disk.durable_len(path)
+    }
+
+    /// Up to `len_max` bytes of it from `offset` on: for a mirror that keeps files in blocks.
+    pub fn read_durable(&self, name: &str, path: &str, offset: u64, len_max: usize) -> Vec<u8> {
+        let at = self.node_index(name).map(|i| &self.hosts.procs[i as usize]);
+        at.map(|p| p.disk.read_durable(path, offset, len_max)).unwrap_or_default()
+    }
+
+    /// Up to `len_max` bytes of a file as the node's processes see it, from `offset` on.
+    pub fn read_part(&self, name: &str, path: &str, offset: u64, len_max: usize) -> Vec<u8> {
+        let at = self.node_index(name).map(|i| &self.hosts.procs[i as usize]);
+        at.map(|p| p.disk.read_part(path, offset, len_max)).unwrap_or_default()
+    }
+
+    /// A file of a node as its processes see it, through the page cache.
+    pub fn read_file(&self, name: &str, path: &str) -> Option<Vec<u8>> {
+        self.hosts.procs[self.node_index(name)? as usize].disk.read_file(path)
+    }
+
+    /// The bytes that a node's files take, with what their sample keys and declared writes stand for.
+    pub fn disk_used(&self, node: &str) -> Option<u64> {
+        Some(self.hosts.procs[self.node_index(node)? as usize].disk.used())
+    }
+
+    /// The bytes that a file has only in the model of a declared size.
+    pub fn file_ballast(&self, node: &str, path: &str) -> u64 {
+        self.node_index(node)
+            .map_or(0, |index| self.hosts.procs[index as usize].disk.ballast_of(path).total())
+    }
+}
+
+/// Applies a list of changes to images, as a mirror of the disks does.
+pub fn apply_changes(images: &mut BTreeMap<String, BTreeMap<String, Vec<u8>>>, changes: &[DurableChange]) {
+    for change in changes {
+        let files = images.entry(change.node.clone()).or_default();
+        match &change.kind {
+            ChangeKind::Create => {
+                files.insert(change.path.clone(), Vec::new());
+            }
+            ChangeKind::Write { offset, bytes } => {
+                let file = files.entry(change.path.clone()).or_default();
+                let Ok(offset) = usize::try_from(*offset) else { continue };
+                let end = offset.saturating_add(bytes.len());
+                if end > IMAGE_LEN_MAX {
+                    continue;
+                }
+                if file.len() < end {
+                    file.resize(end, 0);
+                }
+                file[offset..end].copy_from_slice(bytes);
+            }
+            ChangeKind::Truncate { len } => {
+                let file = files.entry(change.path.clone()).or_default();
+                file.truncate(usize::try_from(*len).unwrap_or(usize::MAX));
+            }
+            ChangeKind::Rename { to } => {
+                if let Some(file) = files.remove(&change.path) {
+                    files.insert(to.clone(), file);
+                }
+            }
+            ChangeKind::Remove => {
+                files.remove(&change.path);
+            }
+        }
+    }
+}

@@ -1,0 +1,394 @@
+//! The event loop: takes the next event from the queue, and passes it to the subsystem that it concerns.
+//!
+//! An event that has lost its object, such as a timer that was moved, stays in the queue and is skipped. It does not count as an event.
+
+use super::World;
+use crate::host::Input;
+use crate::sim::clients::client::ClientEvent;
+use crate::sim::clients::terminal::COMMAND_TIMEOUT_US;
+use crate::sim::machines::net::{Mail, Notice, Owner};
+use crate::sim::machines::queue::Ev;
+use crate::sim::model::deployment::Formation;
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::ActionRecord;
+use crate::sim::observers::ledger::UNFOLDED_US;
+use crate::sim::processes::backlog;
+use crate::sim::support::chunks::Chunks;
+
+impl World {
+    /// The instant of the next event, if there is one.
+    pub fn next_event_at(&self) -> Option<u64> {
+        if self.clients.apps.is_due() { Some(self.hosts.s.now_us) } else { self.hosts.s.next_at() }
+    }
+
+    /// Lets exactly one event happen. `None` if nothing will ever happen.
+    pub fn step(&mut self) -> Option<Step> {
+        self.step_until(u64::MAX)
+    }
+
+    /// Lets everything happen up to an instant, and moves on to it.
+    pub fn run_until(&mut self, until_us: u64) -> u64 {
+        self.run_until_or_events(until_us, u64::MAX).events
+    }
+
+    /// Lets `for_us` virtual microseconds pass; gives how many events happened.
+    pub fn run_for(&mut self, for_us: u64) -> u64 {
+        self.run_until(self.hosts.s.now_us.saturating_add(for_us))
+    }
+
+    /// The same for a caller that has to come back: stops after `events_max` events.
+    pub fn run_until_or_events(&mut self, until_us: u64, events_max: u64) -> Progress {
+        let mut events = 0;
+        while events < events_max {
+            if self.step_until(until_us).is_none() {
+                if until_us != u64::MAX {
+                    self.hosts.s.now_us = self.hosts.s.now_us.max(until_us);
+                }
+                return Progress { events, reached: true };
+            }
+            events += 1;
+        }
+        Progress {
+            events,
+            reached: self.next_event_at().is_none_or(|at| at > until_us) && self.hosts.s.now_us >= until_us,
+        }
+    }
+
+    /// As [`World::run_until_or_events`], but it stops where it [waits for an app](World::waits_for_app).
+    pub(crate) fn run_with_apps(&mut self, until_us: u64, events_max: u64) -> Progress {
+        let mut events = 0;
+        while events < events_max {
+            if self.waits_for_app() {
+                return Progress { events, reached: false };
+            }
+            if self.step_until(until_us).is_none() {
+                break;
+            }
+            events += 1;
+        }
+        // No event is left before the instant, or none may happen any more: this only moves time on, and says how far it is.
+        Progress { events, ..self.run_until_or_events(until_us, events_max - events) }
+    }
+
+    /// Plays a list of actions, each at its place, up to the last one's.
+    ///
+    /// # Errors
+    /// The first action that this world refuses, with why.
+    pub fn replay<'a>(&mut self, actions: impl IntoIterator<Item = &'a ActionRecord>) -> Result<(), String> {
+        for record in actions {
+            while self.events < record.after_events && self.step_until(record.at_us).is_some() {}
+            self.hosts.s.now_us = self.hosts.s.now_us.max(record.at_us);
+            self.act(record.action.clone())?;
+        }
+        Ok(())
+    }
+
+    /// One thing more of a run that had these actions: the next event, or the action whose place is before it. `None` if nothing
+    /// happens up to `until_us`, or the world waits for an app.
+    pub(crate) fn play_one(&mut self, actions: &Chunks<ActionRecord>, until_us: u64) -> Option<Step> {
+        let Some(next) = actions.get(self.actions.len()) else {
+            return if self.waits_for_app() { None } else { self.step_until(until_us) };
+        };
+        if self.events < next.after_events
+            && let Some(step) = self.step_until(until_us.min(next.at_us))
+        {
+            return Some(step);
+        }
+        if next.at_us > until_us {
+            return None;
+        }
+        self.hosts.s.now_us = self.hosts.s.now_us.max(next.at_us);
+        let action = next.action.clone();
+        // It made sense in this state once, so it does again.
+        self.act(action).ok()?;
+        Some(Step { at_us: self.hosts.s.now_us, what: StepKind::Action })
+    }
+
+    /// Lets time pass to an instant up to which nothing more happens. It stands still before an app's turn.
+    pub(crate) fn pass_to(&mut self, at_us: u64) {
+        if !self.clients.apps.is_due() {
+            self.hosts.s.now_us = self.hosts.s.now_us.max(at_us);
+        }
+    }
+
+    pub(crate) fn step_until(&mut self, until_us: u64) -> Option<Step> {
+        if self.clients.apps.is_due() {
+            if self.hosts.s.now_us > until_us {
+                return None;
+            }
+            self.hosts.s.trace.cause = 0;
+            let client = self.clients.app_turn(&mut self.hosts)?;
+            self.read_signs(client);
+            return Some(self.end_event(StepKind::Client { client }));
+        }
+        loop {
+            let ev = self.hosts.s.pop_until(until_us)?;
+            self.hosts.s.trace.cause = 0;
+            let what = match ev {
+                Ev::Wake { node } => {
+                    if !self.wake(node) {
+                        continue;
+                    }
+                    StepKind::Wake { node }
+                }
+                Ev::Free { node } => {
+                    if !self.end_turn(node) {
+                        continue;
+                    }
+                    StepKind::Turn { node }
+                }
+                Ev::Disk { node, op } => {
+                    self.disk_done(node, op);
+                    StepKind::Disk { node }
+                }
+                Ev::Writeback { node } => {
+                    if !self.write_back(node) {
+                        continue;
+                    }
+                    StepKind::Disk { node }
+                }
+                Ev::Client { client, generation } => {
+                    if !self.clients.all[client as usize].link.timer_is(generation) {
+                        continue;
+                    }
+                    if self.clients.waits_for_long_work(&self.hosts, &self.sizes, client) {
+                        self.hosts.s.after(COMMAND_TIMEOUT_US, Ev::Client { client, generation });
+                    } else {
+                        self.client_event(client, ClientEvent::Timer);
+                    }
+                    StepKind::Client { client }
+                }
+                Ev::FaultOver { fault } => {
+                    if !self.fault_over(fault) {
+                        continue;
+                    }
+                    StepKind::FaultOver { fault }
+                }
+                Ev::Restart { node } => {
+                    if !self.continue_restart(node) {
+                        continue;
+                    }
+                    StepKind::Restart { node }
+                }
+                Ev::Supervisor { node } if self.wake_supervisor(node) => StepKind::Restart { node },
+                Ev::Pods if self.kubernetes().wake_pods() => StepKind::Network,
+                Ev::Supervisor { .. } | Ev::Pods => continue,
+                Ev::Syn { conn } => {
+                    backlog::take_syn(&mut self.hosts, conn);
+                    StepKind::Network
+                }
+                net => {
+                    self.hosts.net.handle(&mut self.hosts.s, net);
+                    StepKind::Network
+                }
+            };
+            return Some(self.end_event(what));
+        }
+    }
+
+    #[inline]
+    fn end_event(&mut self, what: StepKind) -> Step {
+        self.deliver_notices();
+        self.events += 1;
+        if let Some(ledger) = self.watch.ledger.as_mut().filter(|ledger| ledger.is_fold_due) {
+            ledger.fold(&self.hosts.procs, UNFOLDED_US);
+        }
+        self.poll_recorder();
+        Step { at_us: self.hosts.s.now_us, what }
+    }
+
+    /// Hands out what the network has for nodes and clients. What comes for one node at once shares a turn.
+    pub(crate) fn deliver_notices(&mut self) {
+        let mut turn = None;
+        while let Some(Mail { host, owner, notice, cause }) = self.hosts.net.mail.pop_front() {
+            if turn.is_some_and(|node| node != host) {
+                self.run_turn(turn.take().unwrap_or_default());
+            }
+            self.hosts.s.trace.cause = cause;
+            if let Notice::Data(bytes) = &notice
+                && self.watch.on()
+            {
+                self.watch.on_reply(&self.hosts, self.clients.connection_of(owner), bytes.len());
+            }
+            match owner {
+                Owner::Node(conn) => {
+                    let input = match notice {
+                        Notice::Accepted { listener, peer, local } => {
+                            Input::Accepted { conn, listener, peer, local }
+                        }
+                        Notice::Connected { local } => Input::Connected { conn, local },
+                        Notice::Data(bytes) => Input::Received { conn, bytes },
+                        Notice::Sent(bytes) => Input::Sent { conn, bytes },
+                        Notice::Closed(error) => Input::Closed { conn, error },
+                    };
+                    self.feed(host, input);
+                    turn = Some(host);
+                }
+                Owner::Client(client) => match notice {
+                    Notice::Connected { .. } => self.client_event(client, ClientEvent::Connected),
+                    Notice::Data(bytes) => self.client_event(client, ClientEvent::Data(bytes)),
+                    Notice::Closed(error) => self.client_event(client, ClientEvent::Closed(error)),
+                    Notice::Accepted { .. } | Notice::Sent(_) => {}
+                },
+                Owner::Load { client, conn } => {
+                    self.clients.load_event(&mut self.hosts, client, conn, notice);
+                    self.read_signs(client);
+                }
+                Owner::App { client, socket, .. } => {
+                    self.clients.app_event(&self.hosts, client, socket, &notice);
+                    self.read_signs(client);
+                }
+                Owner::HealthCheck => self.health_check_event(host, &notice),
+                Owner::Task { id, .. } => self.kubernetes().task_event(id, &notice),
+                Owner::Kernel => {}
+            }
+        }
+        if let Some(node) = turn {
+            self.run_turn(node);
+        }
+    }
+
+    /// Passes an event to a client, and then what the client reports to the observers and the operator's shell.
+    pub(crate) fn client_event(&mut self, client: u32, event: ClientEvent) {
+        self.clients.dispatch(&mut self.hosts, client, event);
+        self.read_signs(client);
+        if self.pods.has_pods()
+            && let Some(line) = self.clients.take_shell_order(client)
+        {
+            self.kubernetes().run_shell_line(client, line);
+        }
+    }
+
+    /// Takes in the signs that a client has left in its turn.
+    #[inline]
+    pub(crate) fn read_signs(&mut self, client: u32) {
+        if self.clients.all.get(client as usize).is_some_and(|client| !client.link.signs.is_empty()) {
+            let link = &mut self.clients.all[client as usize].link;
+            let (caller, signs) = (link.caller, std::mem::take(&mut link.signs));
+            self.watch.take_signs(&self.hosts, &self.clients, caller, signs);
+        }
+    }
+
+    /// Starts the operator that forms a cluster.
+    pub(crate) fn begin_formation(&mut self, formation: Formation) {
+        let has_pods = self.pods.has_pods();
+        let client = self.clients.add_former(&mut self.hosts, formation, has_pods);
+        self.client_event(client, ClientEvent::Timer);
+    }
+
+    /// Ends a terminal's line in the shell.
+    pub(crate) fn end_shell_line(&mut self, client: u32, status: i32) {
+        self.clients.set_shell_status(&self.hosts, client, status);
+        // A terminal ignores this event, and then takes its next line.
+        self.client_event(client, ClientEvent::Disconnect);
+    }
+
+    /// Takes entries off the queue that have lost their object and are due. Running up to an instant has done that already; a
+    /// replay, which stops behind the last event before an action, has not, and the action is to find the same queue.
+    pub(crate) fn skip_stale(&mut self) {
+        let now_us = self.hosts.s.now_us;
+        while let Some((at_us, ev)) =
+            self.hosts.s.peek().filter(|&(at_us, ev)| at_us <= now_us && self.is_stale(at_us, ev))
+        {
+            self.hosts.s.pop_until(at_us);
+            match ev {
+                Ev::Wake { node } => {
+                    self.wake(node);
+                }
+                Ev::Free { node } => {
+                    self.end_turn(node);
+                }
+                _ => {}
+            }
+        }
+        self.hosts.s.now_us = now_us;
+    }
+
+    /// Whether an entry of the queue is no event.
+    fn is_stale(&self, at_us: u64, ev: Ev) -> bool {
+        match ev {
+            Ev::Wake { node } => {
+                let process = &self.hosts.procs[node as usize];
+                process.wake_at_us != Some(at_us)
+                    || process.life != Life::Running
+                    || process.busy(at_us)
+                    || process.due_us().is_none_or(|due| due > at_us)
+            }
+            Ev::Free { node } => {
+                let process = &self.hosts.procs[node as usize];
+                process.free_at_us != Some(at_us)
+                    || process.life != Life::Running
+                    || process.busy_until_us > at_us
+            }
+            Ev::Writeback { node } => self.hosts.procs[node as usize].disk.writeback_at_us != Some(at_us),
+            Ev::Client { client, generation } => !self.clients.all[client as usize].link.timer_is(generation),
+            Ev::FaultOver { fault } => self.hosts.faults.get(fault).is_none(),
+            Ev::Restart { node } => {
+                let process = &self.hosts.procs[node as usize];
+                process.restart.as_ref().is_none_or(|restart| {
+                    process.life.has_process() && restart.kill_at_us.is_none_or(|kill| kill > at_us)
+                })
+            }
+            Ev::Supervisor { node } => self.hosts.procs[node as usize].supervision.timer_us != Some(at_us),
+            Ev::Pods => self.pods.timer_us() != Some(at_us),
+            _ => false,
+        }
+    }
+}
+
+/// What [`World::step`] did.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Step {
+    /// When, in virtual microseconds.
+    pub at_us: u64,
+    /// The kind of event, and whom it concerned.
+    pub what: StepKind,
+}
+
+/// The kinds of events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StepKind {
+    /// A node's timer.
+    Wake {
+        /// The node's number.
+        node: u32,
+    },
+    /// A node's processor is done with a turn: replies and writes leave.
+    Turn {
+        /// The node's number.
+        node: u32,
+    },
+    /// Something in the network: an arrival, a time-out, an answer to a SYN. Also a step of Kubernetes.
+    Network,
+    /// A disk operation of a node is done, or its kernel wrote back.
+    Disk {
+        /// The node's number.
+        node: u32,
+    },
+    /// A client's timer, or the turn of an app.
+    Client {
+        /// The client's number.
+        client: u32,
+    },
+    /// A fault ended by itself.
+    FaultOver {
+        /// Its number.
+        fault: u32,
+    },
+    /// A supervisor restarts a process.
+    Restart {
+        /// The node's number.
+        node: u32,
+    },
+    /// An action from outside, while a run is played again.
+    Action,
+}
+
+/// How far a bounded run came.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Progress {
+    /// How many events happened.
+    pub events: u64,
+    /// Whether the instant that was asked for is reached.
+    pub reached: bool,
+}

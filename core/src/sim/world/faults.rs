@@ -1,0 +1,210 @@
+//! Begins and ends faults, and applies the list of active faults (`processes::faults`) to processes and the network.
+
+use super::World;
+use crate::sim::machines::net::rules::Rule;
+use crate::sim::machines::trace::{Tag, TraceKind};
+use crate::sim::model::fault::effect::{
+    Aspect, Begun, DiskTrouble, Effect, Ending, LinkEffect, ProcessTrouble,
+};
+use crate::sim::model::fault::{Fault, Scope, Shape};
+use crate::sim::model::observation::Life;
+use crate::sim::processes::faults::{self, Active};
+use crate::sim::processes::tape::TapeKind;
+use crate::sim::processes::{lookup, supervisor};
+use std::rc::Rc;
+
+impl World {
+    /// Begins a fault that was checked. Returns its number.
+    pub(crate) fn begin_fault(&mut self, mut fault: Fault, for_us: Option<u64>) -> u32 {
+        let (number, since_us) = (faults::activate(&mut self.hosts, &mut fault, for_us), self.hosts.s.now_us);
+        let node = fault.node().unwrap_or_default();
+        for effect in fault.effects() {
+            match effect {
+                Effect::TakesDown(how) => self.with_node(&node, |w, i| {
+                    // Who takes it down now has the last word.
+                    w.hosts.procs[i as usize].restart = None;
+                    match how {
+                        Ending::Kill => w.end_process(i, Life::Killed),
+                        Ending::Terminate => w.terminate(i, false),
+                        Ending::PowerLoss(unsynced, front) => w.lose_power(i, unsynced, front),
+                    }
+                }),
+                Effect::SetsClock { by_us } => self.with_node(&node, |w, i| {
+                    w.hosts.procs[i as usize].clock.jump(since_us, by_us);
+                }),
+                // What lasts is made of the list.
+                Effect::Process(_)
+                | Effect::Clock(_)
+                | Effect::Disk(_)
+                | Effect::Link(..)
+                | Effect::Dns
+                | Effect::Parts(_) => {}
+            }
+        }
+        for aspect in fault.aspects() {
+            self.recompute(aspect, &node);
+        }
+        number
+    }
+
+    /// Ends one fault, if it is active.
+    pub(crate) fn end_fault(&mut self, number: u32) {
+        let over = self.hosts.faults.take(|f| f.number == number);
+        self.undo(over);
+    }
+
+    /// Ends all faults in a part of the world.
+    pub(crate) fn heal(&mut self, scope: &Scope) {
+        let over = self.hosts.faults.take(|f| scope.covers(&f.fault));
+        self.undo(over);
+    }
+
+    /// The time of a fault has come. False if it is over already.
+    pub(crate) fn fault_over(&mut self, number: u32) -> bool {
+        let Some(active) = self.hosts.faults.get(number) else { return false };
+        let fault = active.fault.clone();
+        let about = fault.node().and_then(|node| self.node_index(&node));
+        let now = self.hosts.s.now_us;
+        self.hosts.s.trace.fold(Tag::Action, now, u64::from(number), 1);
+        let over = || TraceKind::FaultOver { number, fault: Box::new(fault.clone()) };
+        self.hosts.s.trace.cause = self.hosts.s.trace.note(now, over);
+        self.hosts.tape.push(now, about, TapeKind::FaultOver { number, fault });
+        self.end_fault(number);
+        true
+    }
+
+    /// Takes back what ended faults did, as far as no other fault does it too.
+    pub(super) fn undo(&mut self, over: Vec<Active>) {
+        let now = self.hosts.s.now_us;
+        // Several of the faults may be about one node, and the first of them gives it power.
+        let nodes = over.iter().filter_map(|active| self.node_index(&active.fault.node()?));
+        let stay_down: Vec<u32> =
+            nodes.filter(|&index| supervisor::stays_down_after_boot(&self.hosts, index)).collect();
+        for active in &over {
+            let Some(node) = active.fault.node() else { continue };
+            for effect in active.fault.effects() {
+                match effect {
+                    Effect::SetsClock { by_us } => self.with_node(&node, |w, i| {
+                        w.hosts.procs[i as usize].clock.jump(now, by_us.saturating_neg());
+                    }),
+                    Effect::TakesDown(_) => {
+                        if !self.hosts.faults.iter().any(|f| f.takes_down(&node)) {
+                            self.with_node(&node, |w, i| match stay_down.contains(&i) {
+                                true => supervisor::boot_without_start(&mut w.hosts, i),
+                                false => w.bring_up(i),
+                            });
+                        }
+                    }
+                    Effect::Process(_)
+                    | Effect::Clock(_)
+                    | Effect::Disk(_)
+                    | Effect::Link(..)
+                    | Effect::Dns
+                    | Effect::Parts(_) => {}
+                }
+            }
+        }
+        let mut network = false;
+        for active in &over {
+            let node = active.fault.node().unwrap_or_default();
+            for aspect in active.fault.aspects() {
+                if aspect == Aspect::Network {
+                    network = true;
+                } else {
+                    self.recompute(aspect, &node);
+                }
+            }
+            let mut disk = DiskTrouble::default();
+            active.fault.add_to_disk(&mut disk, Begun::default());
+            if disk.fsync_lies || disk.renames_lost {
+                // What a device held back from its medium gets there once it is well.
+                self.with_node(&node, World::sync_disk);
+            }
+        }
+        if network {
+            self.recompute_network();
+        }
+    }
+
+    /// The pauses of a node are over.
+    pub(crate) fn resume_manually(&mut self, index: u32) {
+        let name = self.hosts.procs[index as usize].name.clone();
+        let over = self.hosts.faults.take(|f| f.stops(&name));
+        self.undo(over);
+    }
+
+    /// Faults that were to happen so often and have are over.
+    pub(crate) fn end_spent_faults(&mut self, index: u32) {
+        let cause = self.hosts.s.trace.cause;
+        for fault in self.hosts.procs[index as usize].disk.spent_faults() {
+            self.fault_over(fault);
+        }
+        self.hosts.s.trace.cause = cause;
+    }
+
+    /// Makes what a part of the world suffers of the list of faults.
+    fn recompute(&mut self, aspect: Aspect, node: &str) {
+        match aspect {
+            Aspect::Process => self.with_node(node, World::recompute_process),
+            Aspect::Clock => self.with_node(node, |w, i| faults::recompute_clock(&mut w.hosts, i)),
+            Aspect::Disk => self.with_node(node, |w, i| faults::recompute_disk(&mut w.hosts, i)),
+            Aspect::Network => self.recompute_network(),
+            Aspect::Dns => lookup::recompute_dns(&mut self.hosts),
+        }
+    }
+
+    fn recompute_process(&mut self, index: u32) {
+        let process = &mut self.hosts.procs[index as usize];
+        let mut trouble = ProcessTrouble::default();
+        for active in self.hosts.faults.of_node(&process.name) {
+            active.fault.add_to_process(&mut trouble);
+        }
+        process.cpu_slow_factor = trouble.slow_factor;
+        match (&process.life, trouble.stopped) {
+            (Life::Running, true) => {
+                self.hosts.net.hosts[index as usize].stopped = true;
+                self.hosts.set_life(index, Life::Paused);
+            }
+            (Life::Paused, false) => self.resume(index),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn recompute_network(&mut self) {
+        let mut rules = Vec::new();
+        for active in self.hosts.faults.iter() {
+            for effect in active.fault.effects() {
+                match effect {
+                    Effect::Parts(shape) => rules.push(self.partition_rule(active, shape)),
+                    Effect::Link(link, effect) => {
+                        for link in self.clients.links_of_connections(&self.hosts, &link) {
+                            faults::add_rules(&self.hosts, &link, &effect, &mut rules);
+                        }
+                    }
+                    Effect::TakesDown(_)
+                    | Effect::SetsClock { .. }
+                    | Effect::Process(_)
+                    | Effect::Clock(_)
+                    | Effect::Dns
+                    | Effect::Disk(_) => {}
+                }
+            }
+        }
+        self.hosts.net.set_rules(&mut self.hosts.s, rules);
+        self.deliver_notices();
+    }
+
+    /// The rule of a partition.
+    fn partition_rule(&self, active: &Active, shape: &Shape) -> Rule {
+        let mut group = vec![0u16; self.hosts.net.hosts.len()];
+        for (number, members) in active.groups.iter().enumerate() {
+            for member in
+                members.iter().flat_map(|&member| self.clients.with_connection_hosts(&self.hosts, member))
+            {
+                group[member as usize] = number as u16 + 1;
+            }
+        }
+        let one_way = matches!(shape, Shape::OneWay { .. });
+        Rule { from: None, to: None, effect: LinkEffect::Parted { group: Rc::new(group), one_way } }
+    }
+}

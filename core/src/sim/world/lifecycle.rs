@@ -1,0 +1,293 @@
+//! Starts, stops and restarts processes.
+//!
+//! Every start goes through `start_with` and every exit through `end_process`, which notify the subsystems. Their order decides the order of
+//! later events, and so the hash of a run.
+
+use super::World;
+use crate::cluster::standing::Standing;
+use crate::host::{Input, Listener};
+use crate::sim::compat::marks;
+use crate::sim::machines::net::Notice;
+use crate::sim::machines::queue::Ev;
+use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::fault::Unsynced;
+use crate::sim::model::observation::Life;
+use crate::sim::model::program::Ports;
+use crate::sim::processes::conf::{MarkChange, announce_newer_peers};
+use crate::sim::processes::process::{End, Restart};
+use crate::sim::processes::program::Launch;
+use crate::sim::processes::supervisor::health::{check_outcome, end_check};
+use crate::sim::processes::supervisor::{self, Order};
+use crate::sim::processes::{faults, lookup, memory, startup};
+
+impl World {
+    /// Starts the process of a node from the redis.conf on its disk. The host gets power if it has none.
+    pub(crate) fn start(&mut self, index: u32) {
+        if self.hosts.procs[index as usize].is_pod {
+            return self.kubernetes().start_pod_process(index);
+        }
+        if let Some(conf) = startup::restored_conf(&self.hosts, index) {
+            self.write_conf(index, &conf);
+        }
+        self.start_with(index, None);
+    }
+
+    /// The same, of a node whose bus connections stand already.
+    pub(crate) fn start_with(&mut self, index: u32, standing: Option<Standing>) {
+        let now = self.hosts.s.now_us;
+        let seed =
+            self.hosts.procs[index as usize].next_seed.take().unwrap_or_else(|| self.hosts.s.rng.next_u64());
+        self.hosts.net.set_power(&mut self.hosts.s, index, true);
+        self.hosts.next_pid += 1;
+        let process = &mut self.hosts.procs[index as usize];
+        // A CONFIG REWRITE that was in progress during an upgrade has written the old mark.
+        process.keep_marks(MarkChange::Incidental);
+        if !process.started_as.contains(&process.version()) {
+            process.started_as.push(process.version());
+        }
+        let conf = process.disk.read_file(CONF_PATH).unwrap_or_default();
+        let conf_text = String::from_utf8_lossy(&conf).into_owned();
+        process.starts += 1;
+        process.pid = self.hosts.next_pid;
+        process.clear_work();
+        (process.since_us, process.ended_by) = (now, None);
+        let ports = process.kind.ports(&conf_text);
+        let was_connected = standing.is_some();
+        let (now, pid, costs) = (process.clock.now(now), process.pid, &self.hosts.setup.cpu);
+        let checked = marks::check_before_start(&conf_text);
+        let has_conf_file = process.has_conf_file;
+        let launch = Launch {
+            now,
+            conf_text,
+            has_conf_file,
+            seed,
+            pid,
+            costs,
+            standing,
+            net: &self.hosts.net,
+            host: index,
+        };
+        let life = match checked.and_then(|()| process.kind.start(launch)) {
+            Ok(program) => {
+                process.program = Some(program);
+                Life::Running
+            }
+            Err(reason) => {
+                if was_connected {
+                    self.hosts.net.process_ended(&mut self.hosts.s, index, false);
+                }
+                Life::Refused { reason }
+            }
+        };
+        announce_newer_peers(&mut self.hosts);
+        lookup::set_resolver(&mut self.hosts, index);
+        memory::update_kernel(&mut self.hosts, index, true);
+        if self.sizes.has_declared_size() {
+            self.sizes.on_start(&mut self.hosts, index, self.actions.is_empty());
+        }
+        let process = &mut self.hosts.procs[index as usize];
+        let mut listening = Vec::new();
+        if let (Life::Running, Some(Ports { client: port, bus })) = (&life, ports) {
+            (process.port, process.bus_port) = (port, bus);
+            listening
+                .extend([(port, Listener::Client), (bus, Listener::Bus)].into_iter().filter(|l| l.0 != 0));
+        }
+        let host = &mut self.hosts.net.hosts[index as usize];
+        if !listening.is_empty() {
+            host.own_ports = listening.iter().map(|&(port, _)| port).collect();
+        }
+        host.ports = listening;
+        // What a process says that never ran has no node to say it, and is all that tells why.
+        let last_words = if let Life::Refused { reason } = &life { reason.clone() } else { String::new() };
+        self.hosts.set_life(index, life);
+        let record = self.hosts.s.trace.last_id();
+        for line in last_words.lines().filter(|line| !line.is_empty()) {
+            self.hosts.log(index, crate::host::LogLevel::Warning, line.to_owned());
+        }
+        if self.watch.on() {
+            self.watch.on_start(&mut self.hosts, index);
+        }
+        supervisor::on_start(&mut self.hosts, index, record);
+        self.run_turn(index);
+        lookup::listen_after_lookups(&mut self.hosts, index);
+    }
+
+    /// Starts a process by hand: what took it down is over.
+    pub(crate) fn start_manually(&mut self, index: u32) {
+        faults::forget_downtime(&mut self.hosts, index);
+        self.hosts.procs[index as usize].restart = None;
+        self.start(index);
+    }
+
+    /// Starts a process that is not there; one that is on its way down is started when it has ended.
+    pub(super) fn bring_up(&mut self, index: u32) {
+        let process = &mut self.hosts.procs[index as usize];
+        if process.life.has_process() {
+            process.restart = Some(Restart::default());
+        } else {
+            process.restart = None;
+            self.start(index);
+        }
+    }
+
+    /// A stopped process goes on and finds everything that has happened.
+    pub(crate) fn resume(&mut self, index: u32) {
+        self.hosts.set_life(index, Life::Running);
+        self.hosts.net.resume_host(&mut self.hosts.s, index);
+        self.deliver_notices();
+        self.hosts.schedule_turn_end(index);
+        self.hosts.set_timer(index);
+    }
+
+    /// Sends SIGTERM to a process. If it has a supervisor, SIGKILL follows after the stop timeout.
+    pub(crate) fn terminate(&mut self, index: u32, is_unhealthy: bool) {
+        supervisor::begin_stop(&mut self.hosts, index, is_unhealthy);
+        self.feed(index, Input::Terminate { signal: "SIGTERM" });
+        self.run_turn(index);
+    }
+
+    /// A process is over: the kernel, if there is one left, closes its connections.
+    pub(crate) fn end_process(&mut self, index: u32, life: Life) {
+        self.record_end(index);
+        let power_lost = life == Life::PowerLost;
+        let process = &mut self.hosts.procs[index as usize];
+        process.program = None;
+        process.ended_by = process.supervision.ending(&life, self.hosts.s.now_us);
+        process.clear_work();
+        if !power_lost {
+            process.disk.process_ended(self.hosts.s.now_us);
+        }
+        self.hosts.net.process_ended(&mut self.hosts.s, index, power_lost);
+        self.hosts.set_life(index, life);
+        let record = self.hosts.s.trace.last_id();
+        if self.watch.on() {
+            self.watch.on_end(&self.hosts, index);
+        }
+        supervisor::on_exit(&mut self.hosts, index, record);
+        if self.hosts.procs[index as usize].is_pod {
+            self.kubernetes().pod_process_ended(index);
+        }
+        self.process_gone(index);
+    }
+
+    /// A process has ended, in whatever way: what was about the process itself is over.
+    pub(crate) fn process_gone(&mut self, index: u32) {
+        let process = &mut self.hosts.procs[index as usize];
+        let name = process.name.clone();
+        if process.life == Life::PowerLost {
+            process.restart = None;
+        } else if process.restart.is_some() {
+            self.hosts.s.after(RESTART_US, Ev::Restart { node: index });
+        }
+        let over = self.hosts.faults.take(|f| f.stops(&name));
+        self.undo(over);
+    }
+
+    /// The host of a node loses power; `front` is a file whose bytes up to a place the device still got.
+    pub(crate) fn lose_power(&mut self, index: u32, unsynced: Unsynced, front: Option<(&str, u64)>) {
+        self.end_process(index, Life::PowerLost);
+        self.hosts.net.set_power(&mut self.hosts.s, index, false);
+        // A part that the device still got tears the file as well.
+        let how = End::Power(if front.is_some() { Unsynced::Prefix } else { unsynced });
+        self.change_disk(index, how, |disk, rng| {
+            if let Some((path, end)) = front {
+                disk.keep_front(path, end);
+            }
+            disk.power_lost(rng, unsynced);
+        });
+    }
+
+    /// A supervisor restarts a node.
+    pub(crate) fn begin_restart(&mut self, index: u32, conf: Option<String>, empty_disk: bool) {
+        faults::forget_downtime(&mut self.hosts, index);
+        // As with a package manager, the upgrade stays even if the restart is interrupted.
+        let version = conf.as_deref().and_then(crate::version::Version::marked_in);
+        if let Some(version) = version {
+            self.install(index, version);
+        }
+        let own = crate::sim::compat::marks::own_conf(conf.as_deref()).map(str::to_owned);
+        if let (Some(marks), None) = (&conf, &own) {
+            self.take_machine_from(index, marks);
+        }
+        let conf = own;
+        let running = self.hosts.procs[index as usize].life.has_process();
+        // A declared supervisor has its own stop timeout.
+        let kill_at_us = (running && supervisor::supervisor_of(&self.hosts, index).is_none())
+            .then(|| self.hosts.s.now_us + STOP_TIMEOUT_US);
+        let process = &mut self.hosts.procs[index as usize];
+        let hides_old_process = version.is_some()
+            || process.is_pod
+            || process.machine != Default::default()
+            || process.restart.as_ref().is_some_and(|restart| restart.hides_old_process);
+        process.restart = Some(Restart { conf, empty_disk, kill_at_us, hides_old_process });
+        if let Some(at) = kill_at_us {
+            self.hosts.s.at(at, Ev::Restart { node: index });
+        }
+        if running {
+            self.terminate(index, false);
+        } else {
+            self.restart_now(index);
+        }
+    }
+
+    /// The supervisor looks at a node that is to be restarted. False if there is nothing to do.
+    pub(crate) fn continue_restart(&mut self, index: u32) -> bool {
+        let now = self.hosts.s.now_us;
+        let process = &self.hosts.procs[index as usize];
+        let Some(restart) = &process.restart else { return false };
+        if process.life.has_process() {
+            let late = restart.kill_at_us.is_some_and(|at| at <= now);
+            if late {
+                self.end_process(index, Life::Killed);
+            }
+            return late;
+        }
+        self.restart_now(index);
+        true
+    }
+
+    fn restart_now(&mut self, index: u32) {
+        let Some(restart) = self.hosts.procs[index as usize].restart.take() else { return };
+        if restart.empty_disk {
+            self.wipe_disk(index);
+        }
+        if let Some(conf) = restart.conf {
+            self.write_conf(index, &conf);
+        }
+        self.start_manually(index);
+    }
+
+    /// Handles a supervisor's timer. Returns false if it was moved.
+    pub(crate) fn wake_supervisor(&mut self, index: u32) -> bool {
+        let (now_us, state) = (self.hosts.s.now_us, &mut self.hosts.procs[index as usize].supervision);
+        if state.timer_us.take_if(|at_us| *at_us == now_us).is_none() {
+            return false;
+        }
+        let order = supervisor::on_timer(&mut self.hosts, index);
+        self.execute_order(index, order);
+        true
+    }
+
+    /// Passes a notice about its connection to a health check.
+    pub(crate) fn health_check_event(&mut self, index: u32, notice: &Notice) {
+        if let Some(outcome) = check_outcome(&mut self.hosts, index, notice) {
+            let order = end_check(&mut self.hosts, index, outcome);
+            self.execute_order(index, order);
+        }
+    }
+
+    fn execute_order(&mut self, index: u32, order: Option<Order>) {
+        match order {
+            Some(Order::Start) => self.start_manually(index),
+            Some(Order::Terminate) => self.terminate(index, true),
+            Some(Order::Kill) => self.end_process(index, Life::Killed),
+            None => {}
+        }
+        supervisor::set_timer(&mut self.hosts, index);
+    }
+}
+
+/// A supervisor kills a process that has not ended so long after SIGTERM (systemd's `DefaultTimeoutStopSec`), in microseconds.
+const STOP_TIMEOUT_US: u64 = 90_000_000;
+/// A supervisor starts a process so long after the one before it has ended (systemd's `RestartSec`), in microseconds.
+const RESTART_US: u64 = 100_000;

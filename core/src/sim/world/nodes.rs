@@ -1,0 +1,268 @@
+//! Adds, removes and changes nodes during a run. `processes::nodes` explains their numbers.
+
+use super::World;
+use crate::persist::crc64::crc64;
+use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::model::deployment::{CONF_LEN_MAX, CONF_PATH, NODES_MAX, is_shared};
+use crate::sim::model::fault::Scope;
+use crate::sim::model::machine::{Machine, MachineChange, MachinePart};
+use crate::sim::model::observation::Life;
+use crate::sim::model::op::NewNode;
+use crate::sim::model::program::ProgramKind;
+use crate::sim::processes::conf::{MarkChange, plan_machines};
+use crate::sim::processes::nodes::{NO_ADDRESS, acl_file_of, conf_of_new, free_address, model_of, port_of};
+use crate::sim::processes::process::{End, Process};
+use crate::sim::processes::program::sentinel::update_resolvers;
+use crate::sim::processes::zones::{self, check_zone_name};
+use crate::sim::processes::{faults, lookup, memory, supervisor};
+use std::rc::Rc;
+
+impl World {
+    /// The setup, with the nodes that there are now and their present addresses.
+    ///
+    /// Removed nodes are left out, so look its nodes up by name: their positions are not their numbers.
+    pub fn setup_now(&self) -> Setup {
+        let mut setup = self.setup().clone();
+        setup
+            .nodes
+            .iter_mut()
+            .zip(&*self.hosts.procs)
+            .for_each(|(node, process)| node.ip.clone_from(&process.ip));
+        let removed: Vec<&str> =
+            self.hosts.procs.iter().filter(|p| p.removed).map(|p| p.name.as_str()).collect();
+        setup.keep_nodes(|name| !removed.contains(&name));
+        if self.pods.has_pods() {
+            self.pods.put_manifest_into(&self.hosts, &mut setup);
+        }
+        setup
+    }
+
+    /// What a new node would be made of.
+    ///
+    /// # Errors
+    /// Why it cannot be added, and what to do.
+    pub fn plan_node(&self, new: &NewNode) -> Result<NodeSetup, String> {
+        let name = &new.name;
+        let before = self.node_index(name).filter(|&node| self.is_removed(node));
+        if before.is_none()
+            && (self.hosts.net.resolve(name).is_some() || ["*", "cluster", "each"].contains(&&**name))
+        {
+            return Err(format!("`{name}` is taken; choose another name"));
+        }
+        if before.is_none() && self.hosts.procs.len() >= NODES_MAX {
+            return Err(format!("a simulation can have at most {NODES_MAX} nodes, including removed ones"));
+        }
+        new.zone.as_deref().map_or(Ok(()), check_zone_name)?;
+        let model = model_of(&self.hosts, new)?;
+        let conf = conf_of_new(&self.hosts, new, model);
+        let kind = ProgramKind::of_conf(&conf);
+        if before.is_some_and(|before| self.hosts.procs[before as usize].kind != kind) {
+            return Err(format!("`{name}` was another kind of program; choose another name"));
+        }
+        let port = crate::sim::compat::marks::check_before_start(&conf)
+            .and_then(|()| port_of(&conf))
+            .map_err(|why| format!("{name} would not start: {why}"))?;
+        let ip = new.ip.clone().unwrap_or_else(|| free_address(&self.hosts, model));
+        if !ip.parse::<core::net::IpAddr>().is_ok_and(|it| !it.is_unspecified() && it.to_string() == ip) {
+            return Err(format!("`{ip}` is not a valid host address; use one such as 10.0.0.7"));
+        }
+        let mut setup = self.setup_now();
+        let is_in_the_way =
+            |process: &Process| process.ip == ip && (process.port == port || !setup.may_share(&ip));
+        if let Some((_, other)) = self.hosts.present().find(|(_, process)| is_in_the_way(process)) {
+            return Err(format!(
+                "{} has the address {ip}:{}; choose another IP or port",
+                other.name, other.port
+            ));
+        }
+        let node = NodeSetup { name: name.clone(), ip, conf };
+        setup.nodes.push(node.clone());
+        setup.check()?;
+        if setup.nodes.iter().map(|node| node.conf.len() + 1).sum::<usize>() > CONF_LEN_MAX {
+            return Err(format!("all redis.conf files together can have at most {CONF_LEN_MAX} bytes"));
+        }
+        Ok(node)
+    }
+
+    /// Adds a node that was checked.
+    pub(crate) fn add_node(&mut self, new: &NewNode) {
+        let Ok(node) = self.plan_node(new) else { return };
+        let port = port_of(&node.conf).unwrap_or_default();
+        let users =
+            model_of(&self.hosts, new).ok().flatten().and_then(|model| acl_file_of(&self.hosts, model));
+        self.free_for_new(&node, port);
+        let index = match self.node_index(&node.name) {
+            Some(index) => self.take_place(index, &node, port),
+            None => self.append(&node),
+        };
+        let zone = new.zone.as_deref().and_then(|zone| zones::zone_label(&self.hosts, zone));
+        let process = &mut self.hosts.procs[index as usize];
+        (process.port, process.zone) = (port, zone);
+        // Its id follows from this. Typed lines have that id, and lessons and runs on generated data play them at other instants.
+        let which = format!("{} {} {}", self.hosts.setup.seed, node.name, process.starts);
+        process.next_seed = Some(crc64(which.as_bytes()));
+        self.hosts.net.hosts[index as usize].own_ports = vec![port];
+        self.change_disk(index, End::Conf, |disk, _| {
+            disk.preload(CONF_PATH, node.conf.as_bytes());
+            users.iter().for_each(|(path, bytes)| disk.preload(path, bytes));
+        });
+        lookup::recompute_dns(&mut self.hosts);
+        self.clients.update_terminals(&(node.ip, port), true);
+        if new.unstarted {
+            self.hosts.net.set_power(&mut self.hosts.s, index, true);
+            self.hosts.set_life(index, Life::Exited { code: 0 });
+        } else {
+            self.start(index);
+        }
+    }
+
+    /// Takes an address from the removed nodes that have it. Until then, whoever sends to it gets no answer.
+    fn free_for_new(&mut self, node: &NodeSetup, port: u16) {
+        for index in 0..self.hosts.procs.len() {
+            let process = &mut self.hosts.procs[index];
+            if process.removed && process.ip == node.ip && (process.port == port || !is_shared(&node.ip)) {
+                let port = process.port;
+                self.move_host(index as u32, (NO_ADDRESS.to_owned(), port));
+            }
+        }
+    }
+
+    /// A new node gets the number of the removed one whose name it has.
+    fn take_place(&mut self, index: u32, node: &NodeSetup, port: u16) -> u32 {
+        self.move_host(index, (node.ip.clone(), port));
+        let process = &mut self.hosts.procs[index as usize];
+        (process.removed, process.last_id, process.installed) = (false, None, None);
+        (process.machine, process.memory) = (Machine::default(), Default::default());
+        process.source = crate::sim::processes::startup::Source::of(&node.conf);
+        self.watch.ledger.iter_mut().for_each(|ledger| ledger.replace_node(index));
+        Rc::make_mut(&mut self.hosts.setup).nodes[index as usize] = node.clone();
+        index
+    }
+
+    /// A new node gets the number after the last one.
+    fn append(&mut self, node: &NodeSetup) -> u32 {
+        let index = self.hosts.procs.len() as u32;
+        self.hosts.net.insert_host(index, node.name.clone(), node.ip.clone());
+        self.clients.all.iter_mut().for_each(|client| client.link.host += 1);
+        self.hosts.faults.renumber_hosts(index);
+        self.hosts.s.trace.renumber_hosts(index);
+        self.hosts.name_hosts();
+        let mut process = Process::new(node, &self.hosts.setup);
+        process.disk.record_changes(self.records_durable_changes());
+        self.watch.add_node(&process);
+        self.hosts.procs.push(process);
+        Rc::make_mut(&mut self.hosts.setup).nodes.push(node.clone());
+        index
+    }
+
+    /// Takes a node's machine away, with its disk. Nobody tells the others.
+    pub(crate) fn remove_node(&mut self, index: u32) {
+        let name = self.hosts.procs[index as usize].name.clone();
+        faults::forget_downtime(&mut self.hosts, index);
+        if self.hosts.procs[index as usize].life != Life::PowerLost {
+            self.lose_power(index, Default::default(), None);
+        }
+        self.heal(&Scope::Node { node: name });
+        self.change_disk(index, End::Removed, |disk, _| disk.wipe());
+        let process = &mut self.hosts.procs[index as usize];
+        (process.removed, process.zone, process.restart) = (true, None, None);
+        let address = (process.ip.clone(), process.port);
+        self.clients.update_terminals(&address, false);
+        lookup::recompute_dns(&mut self.hosts);
+    }
+
+    /// Gives a node's host another address. Nobody answers at the old one, and its name leads to the new one.
+    pub(crate) fn readdress(&mut self, index: u32, ip: String) {
+        self.move_host(index, (ip, self.hosts.procs[index as usize].port));
+        update_resolvers(&mut self.hosts);
+    }
+
+    /// Moves a node's host to the address of `new`. Its terminals follow, also to the port, because people open them by its name.
+    /// Other clients have to find it.
+    pub(crate) fn move_host(&mut self, index: u32, new: (String, u16)) {
+        self.hosts.net.readdress(index, &new.0);
+        let process = &mut self.hosts.procs[index as usize];
+        let old = (std::mem::replace(&mut process.ip, new.0.clone()), process.port);
+        self.clients.move_terminals(&old, &new);
+    }
+
+    /// Executes a change that was checked.
+    pub(crate) fn change_machines(&mut self, node: &str, change: &MachineChange) {
+        for (index, machine) in plan_machines(&self.hosts, node, change).unwrap_or_default() {
+            self.set_machine(index, machine);
+        }
+    }
+
+    /// Gives a node the parts of a machine that these comments name.
+    pub(crate) fn take_machine_from(&mut self, index: u32, marks: &str) {
+        let before = self.hosts.procs[index as usize].machine;
+        let mut machine = before;
+        if MachinePart::ALL.iter().all(|&part| machine.read(part, marks).is_ok()) && machine != before {
+            self.set_machine(index, machine);
+        }
+    }
+
+    /// Gives a node another machine, and writes its comments.
+    pub(crate) fn set_machine(&mut self, index: u32, machine: Machine) {
+        let process = &mut self.hosts.procs[index as usize];
+        let before = std::mem::replace(&mut process.machine, machine);
+        process.keep_marks(MarkChange::Incidental);
+        self.hosts.collect_changes(index);
+        self.machine_changed(index, &before);
+    }
+
+    /// Called after anything that may have changed a node's machine during a run: a line, a written configuration, `add-node`.
+    pub(crate) fn machine_changed(&mut self, index: u32, before: &Machine) {
+        supervisor::on_change(&mut self.hosts, index, before.supervisor);
+        if self.hosts.procs[index as usize].machine.host != before.host {
+            memory::update_kernel(&mut self.hosts, index, false);
+        }
+        if let Some(master) = self.sizes.on_change(&mut self.hosts, index, before.size) {
+            self.run_turn(master);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::sim::drivers::scenario::Scenario;
+
+    /// A server and a Sentinel on one machine, and a second server on another.
+    const HEAD: &str = "vitrine 1\nnode one ip 192.168.1.1 port 6379\nnode two ip 192.168.1.2 port 6379\n\
+        node S ip 192.168.1.1\nconf two add \"replicaof 192.168.1.1 6379\"\n\
+        conf S <<END\n#!redis-sentinel\nsentinel monitor m 192.168.1.1 6379 1\nsentinel down-after-milliseconds m 2000\nEND\n";
+
+    fn play(text: &str) {
+        let scenario = Scenario::parse(text).unwrap();
+        assert_eq!(Scenario::parse(&scenario.to_text()).unwrap().setup, scenario.setup);
+        let (_, outcome) = scenario.run(u64::MAX).unwrap();
+        assert!(outcome.is_ok(), "{outcome:#?}");
+    }
+
+    #[test]
+    fn a_sentinel_and_a_server_with_one_address_fail_one_by_one() {
+        play(&format!(
+            "{HEAD}run for 25s\ncrash one\nexpect sentinels say two within 10s\nS> SENTINEL MYID\nexpect ok\n\
+             start one\ncrash S\nrun for 1s\none> SET k v\nexpect ok\n"
+        ));
+    }
+
+    #[test]
+    fn the_address_stays_with_the_node_that_does_not_move() {
+        play(&format!(
+            "{HEAD}run for 1s\nkill one\nreaddress one 192.168.1.9\nS> SENTINEL MYID\nexpect ok\nreaddress one 192.168.1.1\n\
+             start one\nrun for 1s\none> SET k v\nexpect ok\n"
+        ));
+    }
+
+    #[test]
+    fn a_loopback_address_is_the_machine_of_the_sentinel() {
+        play(&format!("{}expect sentinel S ok for 10s\n", HEAD.replace("m 192.168.1.1", "m 127.0.0.1")));
+    }
+
+    #[test]
+    fn two_nodes_cannot_have_the_same_address_and_port() {
+        let error = Scenario::parse(&format!("{HEAD}conf S add \"port 6379\"\n")).unwrap_err();
+        assert!(error.to_string().contains("same name or address"), "{error}");
+    }
+}
