@@ -26,7 +26,8 @@ mod clients;
 mod compat;
 mod drivers;
 mod machines;
-mod model;
+#[doc(hidden)]
+pub mod model;
 mod observers;
 mod paths;
 mod platforms;

@@ -35,8 +35,11 @@ pub mod disk {
 
 /// What can be done to a world from outside.
 pub mod fault {
+    pub use crate::sim::compat::action::Action;
+    pub use crate::sim::compat::action::ActionRecord;
+    pub use crate::sim::compat::fault::Fault;
     pub use crate::sim::model::fault::*;
-    pub use crate::sim::model::op::{Action, ActionRecord, Target};
+    pub use crate::sim::model::op::Target;
     #[doc(hidden)]
     pub use crate::sim::processes::faults as active;
     pub use crate::sim::processes::faults::FaultEntry;

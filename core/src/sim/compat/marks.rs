@@ -4,10 +4,10 @@
 //! configuration that is written with another mark changes one, and it cannot change those of a start.
 //!
 //! The released actions cannot grow, so an action that changes only such a property carries the mark in its field `conf`. Read that field
-//! with [`Action::written_conf`], which is `None` for these.
+//! with [`Op::written_conf`], which is `None` for these.
 
+use crate::sim::compat::action::Action;
 use crate::sim::model::machine::{Machine, MachinePart};
-use crate::sim::model::op::Action;
 use crate::sim::processes::startup;
 use crate::sim::support::text::nearest;
 use crate::version::Version;
@@ -128,39 +128,21 @@ pub(crate) fn copy(conf: &str, marked: &str) -> String {
 /// The first that is misspelled, and how to write it.
 pub fn check(conf: &str) -> Result<(), String> {
     Mark::Version.last_words(conf).map(|words| words?.parse::<Version>()).transpose()?;
-    Machine::marked_in(conf).map(drop)
+    check_machine(conf)
 }
 
 /// As [`check`], for a start. The server itself reports a version that it does not know.
 pub(crate) fn check_before_start(conf: &str) -> Result<(), String> {
     Mark::Version.last_words(conf).transpose()?;
+    check_machine(conf)
+}
+
+/// As [`check`], for only the marks of a machine.
+pub(crate) fn check_machine(conf: &str) -> Result<(), String> {
     Machine::marked_in(conf).map(drop)
 }
 
 /// Returns the text of a restart's or a new node's `conf`, unless it is only marks.
 pub(crate) fn own_conf(packed: Option<&str>) -> Option<&str> {
     packed.filter(|conf| conf.trim_end().is_empty() || !conf.trim_end().lines().all(is_mark))
-}
-
-impl Action {
-    /// The configuration that it writes. `None` if its field `conf` holds only a version or a change to a machine.
-    pub fn written_conf(&self) -> Option<&str> {
-        match self {
-            Action::Restart { conf, .. } => own_conf(conf.as_deref()),
-            Action::WriteConf { conf, .. } => self.machine_change().is_none().then_some(conf),
-            Action::AddNode { node } => own_conf(node.conf.as_deref()),
-            _ => None,
-        }
-    }
-
-    /// [`Action::written_conf`], to be changed.
-    pub fn written_conf_mut(&mut self) -> Option<&mut String> {
-        self.written_conf()?;
-        match self {
-            Action::Restart { conf, .. } => conf.as_mut(),
-            Action::WriteConf { conf, .. } => Some(conf),
-            Action::AddNode { node } => node.conf.as_mut(),
-            _ => None,
-        }
-    }
 }

@@ -2,9 +2,10 @@
 //!
 //! A configuration names its version in a [mark](crate::sim::compat::marks), which its host remembers.
 
+use crate::sim::compat::action::Action;
 use crate::sim::compat::marks::Mark;
 use crate::sim::compat::setup::{NodeSetup, Setup};
-use crate::sim::model::op::{Action, NewNode};
+use crate::sim::model::op::NewNode;
 use crate::version::Version;
 
 /// Returns a configuration without the marks of versions.
@@ -76,26 +77,14 @@ impl Setup {
 }
 
 impl NewNode {
+    /// Returns it with the mark of a version at the end of `conf`.
+    pub(crate) fn packed(&self, version: Option<Version>) -> NewNode {
+        NewNode { conf: join(self.conf.clone(), version), ..self.clone() }
+    }
+
     /// The same node on this version, as in `add-node D1 as valkey-9`.
     pub fn with_version(self, version: Version) -> NewNode {
         let conf = split(self.conf.as_deref()).0.map(str::to_owned);
         NewNode { conf: join(conf, Some(version)), ..self }
-    }
-}
-
-impl Action {
-    /// `restart NODE as VERSION`: the node keeps its files and its configuration.
-    pub fn restart_as(node: &str, version: Version) -> Action {
-        Action::Restart { node: node.to_owned(), conf: join(None, Some(version)), empty_disk: false }
-    }
-
-    /// The version that it names for its node. The node may have that version already.
-    pub fn version(&self) -> Option<Version> {
-        match self {
-            Action::Restart { conf, .. } => Version::marked_in(conf.as_deref()?),
-            Action::WriteConf { conf, .. } => Version::marked_in(conf),
-            Action::AddNode { node } => Version::marked_in(node.conf.as_deref()?),
-            _ => None,
-        }
     }
 }

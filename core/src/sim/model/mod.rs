@@ -9,3 +9,6 @@ pub(crate) mod observation;
 pub(crate) mod op;
 pub(crate) mod program;
 pub(crate) mod workload;
+
+pub use fault::FaultKind;
+pub use op::Op;

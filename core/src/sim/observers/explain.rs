@@ -1,10 +1,11 @@
 //! What happened, in words.
 
 use crate::event::{Event, Opinion, SaveKind, SentinelEvent};
+use crate::sim::compat::action::Action;
 use crate::sim::machines::trace::{BusKind, TraceKind, TraceRecord, sentinel, vote_of};
 use crate::sim::model::fault::Scope;
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::{Action, Channel, Target};
+use crate::sim::model::op::{Channel, Op, Target};
 use crate::sim::observers::obstacle::Explainer;
 use crate::sim::processes::lookup;
 use crate::sim::processes::supervisor::LOG_PREFIX;
@@ -14,72 +15,71 @@ use vitrine_collections::{OrdMap, OrdSet};
 
 /// An action in a few words.
 pub fn action_words(action: &Action) -> String {
-    use Action as A;
-    match action {
-        A::Fault { fault, for_us: None } => fault.words(),
-        A::Fault { fault, for_us: Some(us) } => format!("{}, for {} s", fault.words(), *us as f64 / 1e6),
-        A::EndFault { fault } => format!("fault {fault} is ended"),
-        A::Heal { scope } => match scope {
+    let op = action.op();
+    match &op {
+        Op::Fault { fault, for_us: None } => fault.words(),
+        Op::Fault { fault, for_us: Some(us) } => format!("{}, for {} s", fault.words(), *us as f64 / 1e6),
+        Op::EndFault { fault } => format!("fault {fault} is ended"),
+        Op::Heal { scope } => match scope {
             Scope::Everything => "everything is healed".to_string(),
             Scope::Network => "the network is healed".to_string(),
-            Scope::Link { .. } if scope.is_dns() => "DNS is healed".to_string(),
+
             Scope::Link { a, b } => format!("the link between {a} and {b} is healed"),
             Scope::Node { node } => format!("{node} is healed"),
             Scope::Process { node } => format!("{node}'s process is healed"),
             Scope::Clock { node } => format!("{node}'s clocks are healed"),
             Scope::Disk { node } => format!("{node}'s disk is healed"),
         },
-        A::Start { node } => format!("{node} is started"),
-        A::Resume { node } => format!("{node} is resumed"),
-        A::Restart { node, .. } => match action.version() {
+        Op::HealDns => "DNS is healed".to_string(),
+        Op::Start { node } => format!("{node} is started"),
+        Op::Resume { node } => format!("{node} is resumed"),
+        Op::Restart { node, .. } => match op.version() {
             Some(version) => format!("{node} is restarted as {version}"),
             None => format!("{node} is restarted"),
         },
-        A::WipeDisk { node } => format!("{node}'s disk is wiped"),
-        A::Readdress { node, ip } => format!("{node} gets the address {ip}"),
-        A::WriteConf { node, .. } => match action.machine_change() {
-            Some((_, change)) => change.in_words(node),
-            None => format!("{node} gets another redis.conf"),
-        },
-        A::SyncDisk { node } => format!("{node}'s disk is synced"),
-        A::CopyFile { node, path, to, .. } => format!("{path} is copied from {node} to {to}"),
-        A::FlipBits { node, .. } => format!("bits flip on {node}'s disk"),
-        A::ResetConnections { link, .. } => {
+        Op::WipeDisk { node } => format!("{node}'s disk is wiped"),
+        Op::Readdress { node, ip } => format!("{node} gets the address {ip}"),
+        Op::WriteConf { node, .. } => format!("{node} gets another redis.conf"),
+        Op::SetMachine { node, change } => change.in_words(node),
+        Op::SyncDisk { node } => format!("{node}'s disk is synced"),
+        Op::CopyFile { node, path, to, .. } => format!("{path} is copied from {node} to {to}"),
+        Op::FlipBits { node, .. } => format!("bits flip on {node}'s disk"),
+        Op::ResetConnections { link, .. } => {
             format!("connections between {} and {} are reset", link.a, link.b)
         }
-        A::DropMessage { message, .. } => format!("message {message} is dropped"),
-        A::DelayMessage { message, by_us } => {
+        Op::DropMessage { message, .. } => format!("message {message} is dropped"),
+        Op::DelayMessage { message, by_us } => {
             format!("message {message} is delayed by {} ms", *by_us as f64 / 1e3)
         }
-        A::DuplicateMessage { message } => format!("message {message} is duplicated"),
-        A::OpenTerminal { target: Target::Node(node) } => format!("a terminal to {node} is opened"),
-        A::OpenTerminal { target: Target::Cluster } => "a terminal to the cluster is opened".to_string(),
-        A::TypeLine { terminal, line } => format!("“{line}” is typed into terminal {terminal}"),
-        A::Interrupt { terminal } => format!("Ctrl-C is pressed in terminal {terminal}"),
-        A::AddClient { name } => format!("client {name} is added"),
-        A::Connect { client, node } => format!("client {client} connects to {node}"),
-        A::Send { client, bytes } => {
+        Op::DuplicateMessage { message } => format!("message {message} is duplicated"),
+        Op::OpenTerminal { target: Target::Node(node) } => format!("a terminal to {node} is opened"),
+        Op::OpenTerminal { target: Target::Cluster } => "a terminal to the cluster is opened".to_string(),
+        Op::TypeLine { terminal, line } => format!("“{line}” is typed into terminal {terminal}"),
+        Op::Interrupt { terminal } => format!("Ctrl-C is pressed in terminal {terminal}"),
+        Op::AddClient { name } => format!("client {name} is added"),
+        Op::Connect { client, node } => format!("client {client} connects to {node}"),
+        Op::Send { client, bytes } => {
             format!(
                 "client {client} sends “{}”",
                 crate::sim::machines::trace::cut(crate::resp::show_requests(bytes).join("; "))
             )
         }
-        A::Disconnect { client } => format!("client {client} closes its connection"),
-        A::StartWorkload { name, workload } => {
+        Op::Disconnect { client } => format!("client {client} closes its connection"),
+        Op::StartWorkload { name, workload } => {
             format!("the workload {name} starts with {} clients", workload.clients)
         }
-        A::StopWorkload { name } => format!("the workload {name} is stopped"),
-        A::StartApp { name, .. } => format!("the code {name} starts"),
-        A::StopApp { name } => format!("the code {name} is stopped"),
-        A::MoveSlots { to, .. } => format!("slots start moving to {to}"),
-        A::Blackout { nodes, .. } if nodes.is_empty() => "power is cut to all nodes".to_string(),
-        A::Blackout { nodes, .. } => format!("power is cut to {}", nodes.join(", ")),
-        A::AddNode { node } => format!("{} is added", node.name),
-        A::RemoveNode { node } => format!("{node} is removed"),
-        A::Zone { zone, nodes } => format!("zone {zone} gets {}", nodes.join(", ")),
-        A::Upload { node, path, .. } => format!("{path} is uploaded to {node}'s disk"),
-        A::DeleteFile { node, path } => format!("{path} is deleted from {node}'s disk"),
-        A::StopMovingSlots => "the slot migration is stopped".to_string(),
+        Op::StopWorkload { name } => format!("the workload {name} is stopped"),
+        Op::StartApp { name, .. } => format!("the code {name} starts"),
+        Op::StopApp { name } => format!("the code {name} is stopped"),
+        Op::MoveSlots { to, .. } => format!("slots start moving to {to}"),
+        Op::Blackout { nodes, .. } if nodes.is_empty() => "power is cut to all nodes".to_string(),
+        Op::Blackout { nodes, .. } => format!("power is cut to {}", nodes.join(", ")),
+        Op::AddNode { node, .. } => format!("{} is added", node.name),
+        Op::RemoveNode { node } => format!("{node} is removed"),
+        Op::Zone { zone, nodes } => format!("zone {zone} gets {}", nodes.join(", ")),
+        Op::Upload { node, path, .. } => format!("{path} is uploaded to {node}'s disk"),
+        Op::DeleteFile { node, path } => format!("{path} is deleted from {node}'s disk"),
+        Op::StopMovingSlots => "the slot migration is stopped".to_string(),
     }
 }
 

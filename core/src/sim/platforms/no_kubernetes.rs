@@ -3,10 +3,11 @@
 //! The feature is optional because it needs serde_json. That crate's `PartialEq` impls apply to every program that links it, where they
 //! break type inference in code such as `assert_eq!(bytes, [])`.
 
+use crate::sim::compat::action::Action;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::net::Notice;
 use crate::sim::model::deployment::Options;
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::platforms::Runtime;
 use crate::sim::processes::hosts::Hosts;
 
@@ -61,7 +62,7 @@ impl Kubernetes<'_> {
     pub fn task_event(&mut self, _: u32, _: &Notice) {}
 }
 
-pub(crate) fn check_for_pods(_: &Hosts, _: &Action) -> Result<(), String> {
+pub(crate) fn check_for_pods(_: &Hosts, _: &Op) -> Result<(), String> {
     Ok(())
 }
 

@@ -1,9 +1,9 @@
 //! The latest changes of state, which the page shows as its timeline.
 
 use crate::event::Event;
-use crate::sim::model::fault::Fault;
+use crate::sim::compat::action::Action;
+use crate::sim::compat::fault::Fault;
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::Action;
 use crate::sim::support::chunks::Chunks;
 use serde::Serialize;
 

@@ -1,12 +1,13 @@
 //! Begins and ends faults, and applies the list of active faults (`processes::faults`) to processes and the network.
 
 use super::World;
+use crate::sim::compat::fault::Fault;
 use crate::sim::machines::net::rules::Rule;
 use crate::sim::machines::trace::{Tag, TraceKind};
 use crate::sim::model::fault::effect::{
     Aspect, Begun, DiskTrouble, Effect, Ending, LinkEffect, ProcessTrouble,
 };
-use crate::sim::model::fault::{Fault, Scope, Shape};
+use crate::sim::model::fault::{FaultKind, Scope, Shape};
 use crate::sim::model::observation::Life;
 use crate::sim::processes::faults::{self, Active};
 use crate::sim::processes::tape::TapeKind;
@@ -15,7 +16,7 @@ use std::rc::Rc;
 
 impl World {
     /// Begins a fault that was checked. Returns its number.
-    pub(crate) fn begin_fault(&mut self, mut fault: Fault, for_us: Option<u64>) -> u32 {
+    pub(crate) fn begin_fault(&mut self, mut fault: FaultKind, for_us: Option<u64>) -> u32 {
         let (number, since_us) = (faults::activate(&mut self.hosts, &mut fault, for_us), self.hosts.s.now_us);
         let node = fault.node().unwrap_or_default();
         for effect in fault.effects() {
@@ -49,14 +50,12 @@ impl World {
 
     /// Ends one fault, if it is active.
     pub(crate) fn end_fault(&mut self, number: u32) {
-        let over = self.hosts.faults.take(|f| f.number == number);
-        self.undo(over);
+        self.end_faults(|f| f.number == number);
     }
 
     /// Ends all faults in a part of the world.
     pub(crate) fn heal(&mut self, scope: &Scope) {
-        let over = self.hosts.faults.take(|f| scope.covers(&f.fault));
-        self.undo(over);
+        self.end_faults(|f| scope.contains(&f.fault.scope()));
     }
 
     /// The time of a fault has come. False if it is over already.
@@ -66,21 +65,26 @@ impl World {
         let about = fault.node().and_then(|node| self.node_index(&node));
         let now = self.hosts.s.now_us;
         self.hosts.s.trace.fold(Tag::Action, now, u64::from(number), 1);
-        let over = || TraceKind::FaultOver { number, fault: Box::new(fault.clone()) };
+        let over = || TraceKind::FaultOver { number, fault: Box::new(fault.clone().into()) };
         self.hosts.s.trace.cause = self.hosts.s.trace.note(now, over);
-        self.hosts.tape.push(now, about, TapeKind::FaultOver { number, fault });
+        self.hosts.tape.push(now, about, TapeKind::FaultOver { number, fault: fault.into() });
         self.end_fault(number);
         true
     }
 
-    /// Takes back what ended faults did, as far as no other fault does it too.
-    pub(super) fn undo(&mut self, over: Vec<Active>) {
+    /// Ends faults, and undoes the effects that no other fault has too.
+    pub(super) fn end_faults(&mut self, is_over: impl Fn(&Active) -> bool) {
+        let over = self.hosts.faults.take(is_over);
+        self.undo(&over);
+    }
+
+    fn undo(&mut self, over: &[Active]) {
         let now = self.hosts.s.now_us;
         // Several of the faults may be about one node, and the first of them gives it power.
         let nodes = over.iter().filter_map(|active| self.node_index(&active.fault.node()?));
         let stay_down: Vec<u32> =
             nodes.filter(|&index| supervisor::stays_down_after_boot(&self.hosts, index)).collect();
-        for active in &over {
+        for active in over {
             let Some(node) = active.fault.node() else { continue };
             for effect in active.fault.effects() {
                 match effect {
@@ -105,7 +109,7 @@ impl World {
             }
         }
         let mut network = false;
-        for active in &over {
+        for active in over {
             let node = active.fault.node().unwrap_or_default();
             for aspect in active.fault.aspects() {
                 if aspect == Aspect::Network {
@@ -129,8 +133,7 @@ impl World {
     /// The pauses of a node are over.
     pub(crate) fn resume_manually(&mut self, index: u32) {
         let name = self.hosts.procs[index as usize].name.clone();
-        let over = self.hosts.faults.take(|f| f.stops(&name));
-        self.undo(over);
+        self.end_faults(|f| f.stops(&name));
     }
 
     /// Faults that were to happen so often and have are over.

@@ -6,6 +6,7 @@
 use super::World;
 use crate::cluster::standing::Standing;
 use crate::host::{Input, Listener};
+use crate::sim::compat::action::ConfChange;
 use crate::sim::compat::marks;
 use crate::sim::machines::net::Notice;
 use crate::sim::machines::queue::Ev;
@@ -179,8 +180,7 @@ impl World {
         } else if process.restart.is_some() {
             self.hosts.s.after(RESTART_US, Ev::Restart { node: index });
         }
-        let over = self.hosts.faults.take(|f| f.stops(&name));
-        self.undo(over);
+        self.end_faults(|active| active.stops(&name));
     }
 
     /// The host of a node loses power; `front` is a file whose bytes up to a place the device still got.
@@ -198,18 +198,20 @@ impl World {
     }
 
     /// A supervisor restarts a node.
-    pub(crate) fn begin_restart(&mut self, index: u32, conf: Option<String>, empty_disk: bool) {
+    pub(crate) fn begin_restart(&mut self, index: u32, change: ConfChange, empty_disk: bool) {
+        let ConfChange { file: conf, version, machine } = change;
+        if let Some(conf) = &conf {
+            self.hosts.procs[index as usize].replace_arguments(conf);
+        }
         faults::forget_downtime(&mut self.hosts, index);
         // As with a package manager, the upgrade stays even if the restart is interrupted.
-        let version = conf.as_deref().and_then(crate::version::Version::marked_in);
+
         if let Some(version) = version {
             self.install(index, version);
         }
-        let own = crate::sim::compat::marks::own_conf(conf.as_deref()).map(str::to_owned);
-        if let (Some(marks), None) = (&conf, &own) {
-            self.take_machine_from(index, marks);
+        if let Some(machine) = machine {
+            self.set_machine(index, machine);
         }
-        let conf = own;
         let running = self.hosts.procs[index as usize].life.has_process();
         // A declared supervisor has its own stop timeout.
         let kill_at_us = (running && supervisor::supervisor_of(&self.hosts, index).is_none())

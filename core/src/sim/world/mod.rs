@@ -24,9 +24,9 @@ pub use disks::apply_changes;
 pub use events::{Progress, Step, StepKind};
 
 use crate::sim::clients::client::Clients;
+use crate::sim::compat::action::ActionRecord;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::trace::TraceRecord;
-use crate::sim::model::op::ActionRecord;
 use crate::sim::observers::obstacle::Explainer;
 use crate::sim::observers::watch::Watch;
 use crate::sim::platforms::kubernetes::{Kubernetes, Pods};

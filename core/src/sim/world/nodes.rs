@@ -193,15 +193,6 @@ impl World {
         }
     }
 
-    /// Gives a node the parts of a machine that these comments name.
-    pub(crate) fn take_machine_from(&mut self, index: u32, marks: &str) {
-        let before = self.hosts.procs[index as usize].machine;
-        let mut machine = before;
-        if MachinePart::ALL.iter().all(|&part| machine.read(part, marks).is_ok()) && machine != before {
-            self.set_machine(index, machine);
-        }
-    }
-
     /// Gives a node another machine, and writes its comments.
     pub(crate) fn set_machine(&mut self, index: u32, machine: Machine) {
         let process = &mut self.hosts.procs[index as usize];

@@ -1,14 +1,16 @@
 //! Checks an operation before any part of it is executed. So an operation that is refused changes nothing, and is not recorded.
 
 use super::World;
+use crate::sim::compat::action::{Action, ConfChange};
+use crate::sim::compat::fault::Fault;
 use crate::sim::compat::marks;
 use crate::sim::model::deployment::{CONF_PATH, NODES_MAX, is_shared};
 use crate::sim::model::fault::limits::{FLIPS_MAX, LASTING_US_MAX};
-use crate::sim::model::fault::{ANY_HOST, FAULTS_MAX, Fault, LATENCY_US_MAX, Scope, Shape};
+use crate::sim::model::fault::{ANY_HOST, FAULTS_MAX, FaultKind, LATENCY_US_MAX, Scope, Shape};
 use crate::sim::model::files::check_path;
 use crate::sim::model::machine::Machine;
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::{Action, LINE_LEN_MAX, Target};
+use crate::sim::model::op::{LINE_LEN_MAX, Op, Target};
 use crate::sim::platforms::kubernetes;
 use crate::sim::processes::conf::plan_machines;
 use crate::sim::processes::faults::check::{check_fault, check_link, power_losses, without_process};
@@ -20,35 +22,35 @@ impl World {
     /// # Errors
     /// Why not, and what to do, in a sentence: that of [`World::act`].
     pub fn can(&self, action: &Action) -> Result<(), String> {
-        self.check_action(action).map(|_| ())
+        self.validate(&action.op()).map(drop)
     }
 
     /// Looks up everything that an action names; gives the node that it is about.
     ///
     /// # Errors
     /// What is wrong and what to do, in a sentence.
-    pub(crate) fn check_action(&self, action: &Action) -> Result<Option<u32>, String> {
-        use Action as A;
-        if self.for_each_in_zones(action)?.is_some() {
+    pub(crate) fn validate(&self, op: &Op) -> Result<Option<u32>, String> {
+        if self.for_each_in_zones(op)?.is_some() {
             return Ok(None);
         }
         if self.pods.has_pods() {
-            kubernetes::check_for_pods(&self.hosts, action)?;
+            kubernetes::check_for_pods(&self.hosts, op)?;
         }
-        let about = match action {
-            A::AddNode { node } => self.plan_node(node).map(|_| None)?,
-            A::RemoveNode { node } => Some(self.check_removal(node)?),
-            A::Zone { zone, nodes } => {
+        let about = match op {
+            Op::HealDns => None,
+            Op::AddNode { node, version } => self.plan_node(&node.packed(*version)).map(|_| None)?,
+            Op::RemoveNode { node } => Some(self.check_removal(node)?),
+            Op::Zone { zone, nodes } => {
                 check_zone_name(zone)?;
                 nodes.iter().try_for_each(|node| self.hosts.node_named(node).map(drop))?;
                 None
             }
-            A::Upload { node, path, body } => {
+            Op::Upload { node, path, body } => {
                 check_path(path).and_then(|()| body.check())?;
                 Some(self.hosts.node_named(node)?)
             }
-            A::DeleteFile { node, path } => Some(self.check_deletion(node, path)?),
-            A::Fault { fault, for_us } => {
+            Op::DeleteFile { node, path } => Some(self.check_deletion(node, path)?),
+            Op::Fault { fault, for_us } => {
                 match for_us {
                     Some(0) => return Err("a fault cannot last 0 s; give a longer time".into()),
                     Some(us) if *us > LASTING_US_MAX => {
@@ -64,7 +66,7 @@ impl World {
                 }
                 return check_fault(&self.hosts, fault);
             }
-            A::EndFault { fault } => match self.hosts.faults.get(*fault) {
+            Op::EndFault { fault } => match self.hosts.faults.get(*fault) {
                 Some(active) => active.fault.node().and_then(|node| self.node_index(&node)),
                 None => {
                     let numbers: Vec<String> =
@@ -73,9 +75,9 @@ impl World {
                     return Err(format!("fault {fault} is not active; active: {known}"));
                 }
             },
-            A::Heal { scope } => match scope {
+            Op::Heal { scope } => match scope {
                 Scope::Everything | Scope::Network => None,
-                Scope::Link { .. } if scope.is_dns() => None,
+
                 Scope::Link { a, b } => {
                     for host in [a, b] {
                         if host != ANY_HOST {
@@ -89,38 +91,38 @@ impl World {
                 | Scope::Clock { node }
                 | Scope::Disk { node } => Some(self.hosts.node_named(node)?),
             },
-            A::Start { node } | A::WipeDisk { node } => Some(without_process(&self.hosts, node)?),
-            A::Readdress { node, ip } => {
+            Op::Start { node } | Op::WipeDisk { node } => Some(without_process(&self.hosts, node)?),
+            Op::Readdress { node, ip } => {
                 let index = without_process(&self.hosts, node)?;
                 self.check_address(index, ip)?;
                 Some(index)
             }
-            A::Resume { node } => {
+            Op::Resume { node } => {
                 let index = self.hosts.node_named(node)?;
                 if self.hosts.procs[index as usize].life != Life::Paused {
                     return Err(format!("{node} is not paused; there is nothing to resume"));
                 }
                 Some(index)
             }
-            A::Restart { node, conf, .. } => {
-                conf.as_deref().map_or(Ok(()), marks::check)?;
+            Op::Restart { node, conf, version, .. } => {
+                ConfChange::of(conf.clone(), *version, Machine::default())?;
                 Some(self.hosts.node_named(node)?)
             }
-            A::WriteConf { node, conf } => match action.machine_change() {
-                Some((_, change)) => {
-                    plan_machines(&self.hosts, node, &change).map(|_| self.node_index(node))?
-                }
-                None => Machine::marked_in(conf).and_then(|_| self.hosts.node_named(node)).map(Some)?,
-            },
-            A::SyncDisk { node } => Some(self.hosts.node_named(node)?),
-            A::CopyFile { node, path, to, .. } => {
+            Op::SetMachine { node, change } => {
+                plan_machines(&self.hosts, node, change).map(|_| self.hosts.node_index(node))?
+            }
+            Op::WriteConf { node, conf } => {
+                marks::check_machine(conf).and_then(|()| self.hosts.node_named(node)).map(Some)?
+            }
+            Op::SyncDisk { node } => Some(self.hosts.node_named(node)?),
+            Op::CopyFile { node, path, to, .. } => {
                 let index = self.hosts.node_named(node)?;
                 if self.hosts.procs[index as usize].disk.read_file(path).is_none() {
                     return Err(format!("{node} has no file {path}"));
                 }
                 Some(self.hosts.node_named(to)?)
             }
-            A::FlipBits { node, path, offset, bit, count } => {
+            Op::FlipBits { node, path, offset, bit, count } => {
                 let index = self.hosts.node_named(node)?;
                 if *count > FLIPS_MAX {
                     return Err(format!("at most {FLIPS_MAX} bits can flip at once"));
@@ -129,21 +131,21 @@ impl World {
                 disk.flippable(path.as_deref(), *offset, *bit).map_err(|why| format!("{node}: {why}"))?;
                 Some(index)
             }
-            A::ResetConnections { link, .. } => {
+            Op::ResetConnections { link, .. } => {
                 check_link(&self.hosts, link)?;
                 None
             }
-            A::DropMessage { message, .. } => {
+            Op::DropMessage { message, .. } => {
                 if self.hosts.net.message(*message)? {
                     return Err(format!("message {message} is already lost and will be retransmitted"));
                 }
                 None
             }
-            A::DuplicateMessage { message } => {
+            Op::DuplicateMessage { message } => {
                 self.hosts.net.message(*message)?;
                 None
             }
-            A::DelayMessage { message, by_us } => {
+            Op::DelayMessage { message, by_us } => {
                 if *by_us > LATENCY_US_MAX {
                     return Err(format!(
                         "a message can be delayed by at most {} s",
@@ -153,58 +155,60 @@ impl World {
                 self.hosts.net.message(*message)?;
                 None
             }
-            A::OpenTerminal { target } => {
+            Op::OpenTerminal { target } => {
                 self.clients.check_capacity()?;
                 match target {
                     Target::Node(name) => Some(self.hosts.node_named(name)?),
                     Target::Cluster => None,
                 }
             }
-            A::AddClient { name } => {
+            Op::AddClient { name } => {
                 self.clients.check_capacity()?;
                 if name.is_empty() || name == ANY_HOST || self.clients.is_name_taken(&self.hosts, name) {
                     return Err(format!("`{name}` is taken or is not a valid name; choose another"));
                 }
                 None
             }
-            A::TypeLine { terminal, line } => {
+            Op::TypeLine { terminal, line } => {
                 self.clients.terminal_numbered(*terminal)?;
                 if line.len() > LINE_LEN_MAX {
                     return Err(format!("a line can have at most {LINE_LEN_MAX} bytes"));
                 }
                 None
             }
-            A::Interrupt { terminal } => {
+            Op::Interrupt { terminal } => {
                 self.clients.terminal_numbered(*terminal)?;
                 None
             }
-            A::Connect { client, node } => {
+            Op::Connect { client, node } => {
                 self.clients.client_numbered(*client)?;
                 Some(self.hosts.node_named(node)?)
             }
-            A::StartWorkload { name, workload } => {
+            Op::StartWorkload { name, workload } => {
                 self.clients.check_workload(&self.hosts, name, workload)?;
                 None
             }
-            A::MoveSlots { slots, to, .. } => {
+            Op::MoveSlots { slots, to, .. } => {
                 self.clients.plan_slot_move(&self.hosts, slots, to)?;
                 self.node_index(to)
             }
-            A::Blackout { nodes, for_us } => {
-                power_losses(&self.hosts, nodes, *for_us).iter().try_for_each(|loss| self.can(loss))?;
+            Op::Blackout { nodes, for_us } => {
+                power_losses(&self.hosts, nodes, *for_us)
+                    .iter()
+                    .try_for_each(|loss| self.validate(loss).map(drop))?;
                 None
             }
-            A::StopMovingSlots if self.moves_slots() => None,
-            A::StopMovingSlots => return Err("No slots are moving. There is nothing to stop.".into()),
-            A::StopWorkload { name } => {
+            Op::StopMovingSlots if self.moves_slots() => None,
+            Op::StopMovingSlots => return Err("No slots are moving. There is nothing to stop.".into()),
+            Op::StopWorkload { name } => {
                 self.clients.running_workload(name)?;
                 None
             }
-            A::StartApp { name, code, .. } => {
+            Op::StartApp { name, code, .. } => {
                 self.clients.check_app(&self.hosts, name, code).map(|()| None)?
             }
-            A::StopApp { name } => self.clients.running_app(&self.hosts, name).map(|_| None)?,
-            A::Send { client, .. } | A::Disconnect { client } => {
+            Op::StopApp { name } => self.clients.running_app(&self.hosts, name).map(|_| None)?,
+            Op::Send { client, .. } | Op::Disconnect { client } => {
                 self.clients.client_numbered(*client)?;
                 None
             }
@@ -217,13 +221,12 @@ impl World {
     ///
     /// # Errors
     /// There is no such zone, or the action fits none of its nodes.
-    pub(crate) fn for_each_in_zones(&self, action: &Action) -> Result<Option<Vec<Action>>, String> {
-        use Action as A;
+    pub(crate) fn for_each_in_zones(&self, op: &Op) -> Result<Option<Vec<Op>>, String> {
         // These are many and large, and name no nodes.
-        if matches!(action, A::Send { .. } | A::TypeLine { .. } | A::StartApp { .. }) {
+        if matches!(op, Op::Send { .. } | Op::TypeLine { .. } | Op::StartApp { .. }) {
             return Ok(None);
         }
-        let mut first = action.clone();
+        let mut first = op.clone();
         for list in lists_in(&mut first) {
             *list = zones::without_zones(&self.hosts, list)?;
         }
@@ -235,28 +238,25 @@ impl World {
             .filter_map(|(at, name)| Some((at, zones::zone_meant(&self.hosts, name)?)))
         {
             let nodes = zones::nodes_of_zone(&self.hosts, zone)?;
-            let room = if matches!(action, A::Fault { .. }) {
-                FAULTS_MAX - self.hosts.faults.len()
-            } else {
-                NODES_MAX
-            };
+            let room =
+                if matches!(op, Op::Fault { .. }) { FAULTS_MAX - self.hosts.faults.len() } else { NODES_MAX };
             if all.len() * nodes.len() > room {
                 return Err(format!(
                     "this command would expand to more than {room} commands; name fewer nodes, or use `partition`"
                 ));
             }
-            let with = |action: &Action, node: &String| {
-                let mut action = action.clone();
-                names_in(&mut action)[at].clone_from(node);
-                action
+            let with = |op: &Op, node: &String| {
+                let mut op = op.clone();
+                names_in(&mut op)[at].clone_from(node);
+                op
             };
-            all = all.iter().flat_map(|action| nodes.iter().map(|node| with(action, node))).collect();
+            all = all.iter().flat_map(|op| nodes.iter().map(|node| with(op, node))).collect();
         }
-        if all == std::slice::from_ref(action) {
+        if all == std::slice::from_ref(op) {
             return Ok(None);
         }
-        let refusal = all.first().and_then(|first| self.can(first).err());
-        all.retain(|action| self.can(action).is_ok());
+        let refusal = all.first().and_then(|first| self.validate(first).err());
+        all.retain(|op| self.validate(op).is_ok());
         match refusal.filter(|_| all.is_empty()) {
             Some(why) => Err(why),
             None => Ok(Some(all)),
@@ -319,30 +319,29 @@ impl World {
 }
 
 /// The names in an action that each stand for one node or host, and for which a zone may stand.
-fn names_in(action: &mut Action) -> Vec<&mut String> {
-    use Action as A;
-    match action {
-        A::Fault { fault, .. } => fault.names_mut(),
-        A::Start { node } | A::Resume { node } | A::Restart { node, .. } => vec![node],
-        A::WipeDisk { node } | A::SyncDisk { node } | A::RemoveNode { node } => vec![node],
-        A::Heal { scope: Scope::Link { a, b } } => vec![a, b],
-        A::Heal {
+fn names_in(op: &mut Op) -> Vec<&mut String> {
+    match op {
+        Op::Fault { fault, .. } => fault.names_mut(),
+        Op::Start { node } | Op::Resume { node } | Op::Restart { node, .. } => vec![node],
+        Op::WipeDisk { node } | Op::SyncDisk { node } | Op::RemoveNode { node } => vec![node],
+        Op::Heal { scope: Scope::Link { a, b } } => vec![a, b],
+        Op::Heal {
             scope:
                 Scope::Node { node } | Scope::Process { node } | Scope::Clock { node } | Scope::Disk { node },
         } => vec![node],
-        A::ResetConnections { link, .. } => vec![&mut link.a, &mut link.b],
+        Op::ResetConnections { link, .. } => vec![&mut link.a, &mut link.b],
         _ => Vec::new(),
     }
 }
 
 /// The lists of names in an action.
-fn lists_in(action: &mut Action) -> Vec<&mut Vec<String>> {
-    match action {
-        Action::Fault {
-            fault: Fault::Partition { shape: Shape::Groups { groups } | Shape::OneWay { groups } },
+fn lists_in(op: &mut Op) -> Vec<&mut Vec<String>> {
+    match op {
+        Op::Fault {
+            fault: FaultKind::Partition { shape: Shape::Groups { groups } | Shape::OneWay { groups } },
             ..
         } => groups.iter_mut().collect(),
-        Action::Blackout { nodes, .. } => vec![nodes],
+        Op::Blackout { nodes, .. } => vec![nodes],
         _ => Vec::new(),
     }
 }

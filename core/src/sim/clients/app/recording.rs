@@ -5,7 +5,8 @@
 
 use super::first_key;
 use crate::sim::clients::client::Clients;
-use crate::sim::model::op::Action;
+use crate::sim::compat::action::Action;
+use crate::sim::model::op::Op;
 use crate::sim::support::chunks::Chunks;
 use std::fmt::Write;
 use std::rc::Rc;
@@ -49,8 +50,8 @@ fn print(turns: &Chunks<Recorded>) -> String {
 
 impl Clients {
     /// Takes the recording out of the action that is about to be done. The list of actions and the hash of the run do not have it.
-    pub fn take_recording(&self, place: usize, action: &mut Action) {
-        if let Action::StartApp { code, sent, .. } = action
+    pub fn take_recording(&self, place: usize, op: &mut Op) {
+        if let Op::StartApp { code, sent, .. } = op
             && !sent.is_empty()
         {
             self.apps.keep_recording(first_key(place, code), parse(&std::mem::take(sent)));
@@ -63,13 +64,13 @@ impl Clients {
         let present = (0..self.all.len() as u32).filter_map(|client| self.app(client));
         let all = replaced.chain(present.map(|app| (app.action, &app.answers)));
         let (mut recordings, mut len, mut lines) = (Vec::new(), 0, 0);
-        for (action, turns) in all {
+        for (op, turns) in all {
             let text = print(turns);
             (len, lines) = (len + text.len(), lines + text.lines().count());
             if len > RECORDINGS_LEN_MAX || lines > RECORDINGS_LINES_MAX {
                 return Vec::new();
             }
-            recordings.push((action, text));
+            recordings.push((op, text));
         }
         recordings
     }

@@ -7,8 +7,9 @@ use super::grammar::{Group, Kind, Part, Verb, render_parts, row, show_name};
 use super::matcher::Matcher;
 use super::parts::{NODE, node, with_node};
 use super::{Command, Head, Scenario, TimedCommand, When, base64url, lex};
+use crate::sim::compat::action::Action;
 use crate::sim::model::files::{FileBody, GENERATED_LEN_MAX, Generated, KeyClass, KeyKind, check_path};
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::world::World;
 use Part::{Arg, Either, Opt, Word};
 use miniz_oxide::deflate::compress_to_vec;
@@ -41,10 +42,10 @@ pub(crate) static ROWS: &[Verb] = &[
     row(Group::Disk, "upload", &[NODE, PATH, BODY],
         "Puts a file on a node's disk: text, bytes packed by the page, or an RDB file of generated keys.",
         r#"upload A1 dump-1.rdb keys "1000 string value 100B""#,
-        |a| Command::Act(Action::Upload { node: node(a), path: a.get_text("PATH"), body: body(a) })),
+        |a| Command::from(Op::Upload { node: node(a), path: a.get_text("PATH"), body: body(a) })),
     row(Group::Disk, "delete-file", &[NODE, PATH],
         "Deletes a file from a node's disk, or all files in a directory.",
-        "delete-file A1 appendonlydir", |a| Command::Act(Action::DeleteFile { node: node(a), path: a.get_text("PATH") })),
+        "delete-file A1 appendonlydir", |a| Command::from(Op::DeleteFile { node: node(a), path: a.get_text("PATH") })),
 ];
 
 fn body(a: &Args) -> FileBody {
@@ -213,8 +214,8 @@ impl Carried {
     /// # Errors
     /// Its file has no proper path, or is one too many.
     pub fn add(&mut self, command: &Command) -> Result<(), String> {
-        let (Command::Head(Head::File { path, body, .. }) | Command::Act(Action::Upload { path, body, .. })) =
-            command
+        let ((Command::Head(Head::File { path, body, .. }), _) | (_, Some(Op::Upload { path, body, .. }))) =
+            (command, &command.op())
         else {
             return Ok(());
         };

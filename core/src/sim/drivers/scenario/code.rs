@@ -3,7 +3,8 @@
 use super::Command;
 use super::args::Args;
 use super::grammar::{Group, Kind, Part, Verb, row, show_name};
-use crate::sim::model::op::Action;
+use crate::sim::compat::action::Action;
+use crate::sim::model::op::Op;
 use crate::sim::support::text::quote;
 use Part::{Arg, Opt, Word};
 
@@ -19,7 +20,7 @@ const SENT_END: &str = "SENT";
 pub(crate) static ROWS: &[Verb] = &[
     row(Group::Code, "code", &[NAME, Word("stop")],
         "Stops the code on a host and closes its connections.",
-        "code shop stop", |a| Command::Act(Action::StopApp { name: a.get_text("NAME") })).keyed("code-stop"),
+        "code shop stop", |a| Command::from(Op::StopApp { name: a.get_text("NAME") })).keyed("code-stop"),
     row(Group::Code, "code", &[NAME, Word("again"), JS],
         "Rewinds to the last start of this code, starts other code there, and replays all later actions as a \
          new run for comparison. Interactive only.",
@@ -27,7 +28,7 @@ pub(crate) static ROWS: &[Verb] = &[
     row(Group::Code, "code", &[NAME, JS, Opt(&[Word("sent"), Arg("SENT", Kind::Block)])],
         "Runs JavaScript with ioredis or node-redis on a host with this name, replacing any code that runs \
          there. A saved run also records what the code sent, which is replayed where JavaScript cannot run.",
-        r#"code shop "console.log(1)""#, |a| Command::Act(Action::StartApp {
+        r#"code shop "console.log(1)""#, |a| Command::from(Op::StartApp {
             name: a.get_text("NAME"), code: a.get_text("JS"), sent: a.get_text("SENT"),
         })),
 ];

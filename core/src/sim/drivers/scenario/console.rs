@@ -1,9 +1,10 @@
 //! Carrying out lines in a world: actions are done, and lines for redis-cli go to terminals that are opened when they are needed.
 
 use super::{Command, Whom};
+use crate::sim::compat::action::Action;
 use crate::sim::drivers::timeline::Timeline;
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::{Action, Target};
+use crate::sim::model::op::{Op, Target};
 use crate::sim::world::{Progress, World};
 use vitrine_collections::OrdMap;
 
@@ -22,6 +23,12 @@ pub trait Host {
     /// # Errors
     /// Why it cannot be done.
     fn act(&mut self, action: Action) -> Result<Option<u32>, String>;
+
+    /// As [`Host::act`], for an operation.
+    #[doc(hidden)]
+    fn apply(&mut self, op: Op) -> Result<Option<u32>, String> {
+        self.act(op.into())
+    }
 
     /// Lets everything happen up to an instant, but for no more than `events_max` events.
     fn run_until_or_events(&mut self, until_us: u64, events_max: u64) -> Progress;
@@ -84,9 +91,9 @@ impl Console {
     /// database, in a transaction. Of several terminals for one node, the one used so far is kept, or else the newest is taken.
     pub fn resume(&mut self, world: &World) {
         let numbers = (0..).zip(&*world.clients.all).filter(|(_, client)| client.is_terminal());
-        let owners = world.actions().iter().filter_map(|record| match &record.action {
-            Action::OpenTerminal { target: Target::Node(name) } => Some(Whom::Node(name.clone())),
-            Action::OpenTerminal { target: Target::Cluster } => Some(Whom::Cluster),
+        let owners = world.actions().iter().filter_map(|record| match &record.action.op() {
+            Op::OpenTerminal { target: Target::Node(name) } => Some(Whom::Node(name.clone())),
+            Op::OpenTerminal { target: Target::Cluster } => Some(Whom::Cluster),
             _ => None,
         });
         let before = std::mem::take(&mut self.terminals);
@@ -142,7 +149,7 @@ impl Console {
             if !is_last {
                 self.keep_answer(host.world(), terminal);
             }
-            host.act(Action::TypeLine { terminal, line: line.clone() })?;
+            host.apply(Op::TypeLine { terminal, line: line.clone() })?;
             typed.push((whom, terminal));
             done.terminals.push(terminal);
         }
@@ -161,7 +168,7 @@ impl Console {
         is_last: bool,
     ) -> Result<(), String> {
         let line = expand(host.world(), line)?;
-        host.act(Action::TypeLine { terminal, line })?;
+        host.apply(Op::TypeLine { terminal, line })?;
         if is_last {
             self.set_last(vec![(whom, terminal)]);
         }
@@ -201,7 +208,7 @@ impl Console {
             Whom::Node(name) => Target::Node(name.clone()),
             Whom::Cluster | Whom::Each => Target::Cluster,
         };
-        let made = host.act(Action::OpenTerminal { target })?;
+        let made = host.apply(Op::OpenTerminal { target })?;
         let terminal = made.ok_or("no terminal was created")?;
         self.terminals.insert(whom, terminal);
         Ok(terminal)

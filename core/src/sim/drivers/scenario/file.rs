@@ -3,14 +3,14 @@
 use super::carried::Carried;
 use super::error::{ScenarioError, shown};
 use super::head::{self, Building, Head};
-use super::machine::change_in;
 use super::versions::chosen_by;
 use super::{
     Command, EVERY_US_MIN, STEPS_MAX, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, VERSION, When,
     YEAR_US, parse,
 };
+use crate::sim::compat::action::Action;
 use crate::sim::model::deployment::NODES_MAX;
-use crate::sim::model::op::{Action, NewNode};
+use crate::sim::model::op::{NewNode, Op};
 use crate::sim::processes::zones::ZONE;
 use crate::sim::support::text::nearest;
 
@@ -42,6 +42,13 @@ pub(crate) fn check_step(when: &When, what: &Command) -> Result<(), String> {
     if longest > TIME_US_MAX {
         return Err(format!("a run can last at most {} years", TIME_US_MAX / YEAR_US));
     }
+    match what.op() {
+        Some(Op::StartWorkload { workload, .. }) => workload.check()?,
+        Some(Op::Upload { .. }) if matches!(when, When::Every { .. }) => {
+            return Err("an upload cannot be repeated; use `copy` instead".to_string());
+        }
+        _ => {}
+    }
     match what {
         Command::Time(time) if live(time) => {
             Err(format!("`{what}` only works live on the page; in a scenario, use `run`"))
@@ -51,10 +58,7 @@ pub(crate) fn check_step(when: &When, what: &Command) -> Result<(), String> {
         Command::Help { .. } => Err("`help` does not work in a scenario".to_string()),
         Command::Head(_) => Err("this line must come before the first command".to_string()),
         Command::When(_) => Err("a command can have only one time prefix".to_string()),
-        Command::Act(Action::StartWorkload { workload, .. }) if workload.check().is_err() => workload.check(),
-        Command::Act(Action::Upload { .. }) if matches!(when, When::Every { .. }) => {
-            Err("an upload cannot be repeated; use `copy` instead".to_string())
-        }
+
         Command::Act(_) | Command::Say { .. } => match when {
             When::Every { us, .. } if *us < EVERY_US_MIN => {
                 Err(format!("the interval must be at least {EVERY_US_MIN}us"))
@@ -167,10 +171,10 @@ impl Scenario {
         let mut in_head = true;
         for step @ TimedCommand { when, what } in &self.steps {
             in_head &= *when == When::Next;
-            if in_head && change_in(what).is_some() {
+            if in_head && matches!(what.op(), Some(Op::SetMachine { .. })) {
                 out.push(super::PREFIX);
             }
-            in_head &= step.is_file() || matches!(what, Command::Act(Action::Zone { .. }));
+            in_head &= step.is_file() || matches!(what.op(), Some(Op::Zone { .. }));
             let when = Command::When(*when).to_string();
             let blank = if when.is_empty() { "" } else { " " };
             out.push_str(&format!("{when}{blank}{}\n", what.in_file()));
@@ -182,7 +186,7 @@ impl Scenario {
 /// What a line means once the head is over: `node` adds one then.
 fn after_head(command: Command) -> Command {
     let Command::Head(Head::Node { name, ip, port }) = command else { return command };
-    Command::Act(Action::AddNode { node: Box::new(NewNode { name, ip, port, ..NewNode::default() }) })
+    Op::AddNode { node: Box::new(NewNode { name, ip, port, ..NewNode::default() }), version: None }.into()
 }
 
 fn no_version(line: &str) -> ScenarioError {
@@ -238,17 +242,24 @@ impl Reader<'_> {
         self.carried.add(&command).map_err(refuse)?;
         let is_of_head = self.in_head && whens.is_empty();
         // With the prefix of a typed line, it is the first step.
-        if let Some((node, change)) = change_in(&command).filter(|_| is_of_head && !is_typed) {
+        if is_of_head
+            && !is_typed
+            && let Some(Op::SetMachine { node, change }) = command.op()
+        {
             if !args.nodes.is_empty() {
                 self.building.need_nodes();
                 self.know_nodes(source, &args.nodes)?;
             }
             self.count_head_line().map_err(refuse)?;
-            self.building.machines.push((self.at as u32 + 1, node.to_owned(), change));
+            self.building.machines.push((self.at as u32 + 1, node, change));
             return Ok(0);
         }
-        match if is_of_head { command } else { after_head(command) } {
-            what @ (Command::Head(Head::File { .. }) | Command::Act(Action::Zone { .. })) if is_of_head => {
+        let command = if is_of_head { command } else { after_head(command) };
+        let op = command.op();
+        let is_step =
+            matches!((&command, &op), (Command::Head(Head::File { .. }), _) | (_, Some(Op::Zone { .. })));
+        match command {
+            what if is_of_head && is_step => {
                 self.building.need_nodes();
                 self.know_nodes(source, &args.nodes)?;
                 self.begin_with(what).map_err(refuse)?;
@@ -274,7 +285,7 @@ impl Reader<'_> {
                 }
                 self.know_nodes(source, &args.nodes)?;
                 check_step(&when, &what).map_err(refuse)?;
-                if let Command::Act(Action::AddNode { node }) = &what {
+                if let Some(Op::AddNode { node, .. }) = &op {
                     self.building.know(&node.name);
                 }
                 if self.steps.len() == STEPS_MAX {
@@ -288,7 +299,7 @@ impl Reader<'_> {
                         "a scenario can have at most {REPEATS_MAX} repeated commands: use a workload for many commands"
                     )));
                 }
-                if let Command::Act(Action::TypeLine { line, .. }) | Command::Say { line, .. } = &what
+                if let (_, Some(Op::TypeLine { line, .. })) | (Command::Say { line, .. }, _) = (&what, &op)
                     && line.len() > crate::sim::model::op::LINE_LEN_MAX
                 {
                     return Err(refuse(format!(

@@ -7,7 +7,9 @@
 use super::args::{Args, Value};
 use super::tool::Tool;
 use super::{Command, carried, lex};
+use crate::sim::model::fault::FaultKind;
 use crate::sim::model::machine::KEYS_MAX;
+use crate::sim::model::op::Op;
 use crate::sim::processes::zones::{ZONE, zone_in};
 use crate::sim::support::text::quote;
 use crate::sim::support::units;
@@ -176,7 +178,24 @@ pub struct Verb {
     /// What palettes and menus show of it.
     pub tools: &'static [Tool],
     /// Makes the command of its arguments.
-    pub(crate) make: fn(&Args) -> Command,
+    pub(crate) make: Make,
+}
+
+/// What a row makes of its arguments.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Make {
+    Command(fn(&Args) -> Command),
+    /// The argument `TIME` is its duration.
+    Fault(fn(&Args) -> FaultKind),
+}
+
+impl Make {
+    pub fn command(self, args: &Args) -> Command {
+        match self {
+            Make::Command(make) => make(args),
+            Make::Fault(make) => Op::Fault { fault: make(args), for_us: args.maybe_num("TIME") }.into(),
+        }
+    }
 }
 
 /// A row of its own name, without tools.
@@ -188,7 +207,19 @@ pub(crate) const fn row(
     example: &'static str,
     make: fn(&Args) -> Command,
 ) -> Verb {
-    Verb { name, key: name, parts, group, help, example, tools: &[], make }
+    Verb { name, key: name, parts, group, help, example, tools: &[], make: Make::Command(make) }
+}
+
+/// A row of the table of faults.
+pub(crate) const fn fault_row(
+    group: Group,
+    name: &'static str,
+    parts: &'static [Part],
+    help: &'static str,
+    example: &'static str,
+    make: fn(&Args) -> FaultKind,
+) -> Verb {
+    Verb { name, key: name, parts, group, help, example, tools: &[], make: Make::Fault(make) }
 }
 
 impl Verb {

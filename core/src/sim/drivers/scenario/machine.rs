@@ -4,12 +4,13 @@ use super::Command;
 use super::args::Args;
 use super::grammar::{Group, Part, Verb, render_parts, row};
 use super::matcher::Matcher;
+use crate::sim::compat::action::Action;
 use crate::sim::compat::marks::Mark;
 use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::model::machine::MachinePart::{self, Host, Size, Supervisor};
 use crate::sim::model::machine::words::{FOR_ALL, FOR_NODE};
 use crate::sim::model::machine::{ALL_NODES, Machine, MachineChange};
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 
 /// The rows: for each part, that for a node and then that for all.
 #[rustfmt::skip] // as the table in verbs.rs
@@ -35,20 +36,14 @@ pub(super) static ROWS: &[Verb] = &[
 ];
 
 fn command(part: MachinePart, args: &Args) -> Command {
-    let node = args.maybe_text("NODE");
-    Action::set_machine(node.as_deref().unwrap_or(ALL_NODES), &MachineChange::of_args(part, args)).into()
+    let node = args.maybe_text("NODE").unwrap_or_else(|| ALL_NODES.to_owned());
+    Op::SetMachine { node, change: MachineChange::of_args(part, args) }.into()
 }
 
 /// Returns the row and the arguments of a change.
 pub(super) fn line_of(node: &str, change: &MachineChange) -> (&'static str, Args) {
     let row = &ROWS[change.part() as usize * 2 + usize::from(node == ALL_NODES)];
     (row.key, change.args().text("NODE", node))
-}
-
-/// Returns the node and the change of a command that is one of these lines.
-pub(super) fn change_in(command: &Command) -> Option<(&str, MachineChange)> {
-    let Command::Act(action) = command else { return None };
-    action.machine_change()
 }
 
 /// Reads text that consists of these parts.

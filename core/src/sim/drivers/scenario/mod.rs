@@ -63,15 +63,17 @@ pub use link::{LINK_LEN_MAX, LinkError, Opened, text_from_link, text_to_link};
 pub(crate) use machine::{read_words, show_words};
 pub use play::{Outcome, Player, Remark, Script};
 
+use crate::sim::compat::action::Action;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::trace::TraceClass;
 use crate::sim::model::deployment::CONF_LEN_MAX;
-use crate::sim::model::op::Action;
+use crate::sim::model::fault::FaultKind;
+use crate::sim::model::op::Op;
 use crate::sim::support::text::nearest;
 use crate::sim::world::World;
 use crate::store::slot::SLOTS;
 use args::Args;
-use grammar::{render, show_rest};
+use grammar::{Make, render, show_rest};
 use matcher::{Blocks, Matcher};
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -157,7 +159,7 @@ pub enum When {
     Next,
     /// At an instant of the run.
     At { us: u64 },
-    /// At an instant and after so many events: the place that [`ActionRecord`](crate::sim::model::op::ActionRecord) keeps.
+    /// At an instant and after so many events: the place that [`ActionRecord`](crate::sim::compat::action::ActionRecord) keeps.
     Exact { us: u64, after_events: u64 },
     /// So long after the line before it is done.
     After { us: u64 },
@@ -212,6 +214,13 @@ impl From<Action> for Command {
     }
 }
 
+#[doc(hidden)]
+impl From<Op> for Command {
+    fn from(op: Op) -> Command {
+        Command::Act(op.into())
+    }
+}
+
 /// One timed line of a scenario.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TimedCommand {
@@ -255,17 +264,13 @@ impl Scenario {
     /// For a world with more than [`FILES_LEN_MAX`] bytes of files from outside, or with more actions than a scenario has lines.
     pub fn of(world: &World) -> Result<Scenario, String> {
         let mut scenario = Scenario::beginning_of(world)?;
-        let record = |record: &crate::sim::model::op::ActionRecord| TimedCommand {
+        let record = |record: &crate::sim::compat::action::ActionRecord| TimedCommand {
             when: When::Exact { us: record.at_us, after_events: record.after_events },
             what: Command::Act(record.action.clone()),
         };
         let mut steps: Vec<TimedCommand> = world.actions().iter().map(record).collect();
         for (action, recording) in world.clients.recordings() {
-            if let Some(Command::Act(Action::StartApp { sent, .. })) =
-                steps.get_mut(action).map(|step| &mut step.what)
-            {
-                *sent = recording;
-            }
+            steps[action].what.set_recording(recording);
         }
         let end = TimeCommand::RunUntil { us: world.now_us(), event: Some(world.events()) };
         let hash = Condition::Hash { hash: world.hash() };
@@ -282,9 +287,7 @@ impl Scenario {
     pub fn without_recordings(&self) -> Scenario {
         let mut scenario = self.clone();
         for step in &mut scenario.steps {
-            if let Command::Act(Action::StartApp { sent, .. }) = &mut step.what {
-                *sent = String::new();
-            }
+            step.what.set_recording(String::new());
         }
         scenario
     }
@@ -384,6 +387,23 @@ fn parse(
     blocks: Option<Blocks<'_>>,
     live: bool,
 ) -> Result<(Command, Args), ScenarioError> {
+    let (row, args) = find_row(source, at, blocks, live)?;
+    Ok((row.map_or_else(|| prompted(&args), |row| row.make.command(&args)), args))
+}
+
+/// Reads the line of a fault.
+pub(crate) fn parse_fault(line: &str) -> Option<FaultKind> {
+    let (row, args) = find_row(line, 0, None, true).ok()?;
+    if let Make::Fault(make) = row?.make { Some(make(&args)) } else { None }
+}
+
+/// Returns the row and the arguments of a line. One with a prompt has no row.
+fn find_row(
+    source: &str,
+    at: usize,
+    blocks: Option<Blocks<'_>>,
+    live: bool,
+) -> Result<(Option<&'static Verb>, Args), ScenarioError> {
     if source.len() > LINE_LEN_MAX {
         let message = format!(
             "a line can have at most {LINE_LEN_MAX} bytes, and this one has {}: put long text between <<END and END",
@@ -394,11 +414,7 @@ fn parse(
     let read = |takes_zones: bool| {
         let mut matcher = Matcher::new(source, blocks);
         matcher.takes_zones = takes_zones;
-        match command(&mut matcher, at, live) {
-            Some((Some(verb), args)) => Ok(((verb.make)(&args), args)),
-            Some((None, args)) => Ok((prompted(&args), args)),
-            None => Err(matcher.error()),
-        }
+        command(&mut matcher, at, live).ok_or_else(|| matcher.error())
     };
     // A host may be called `zone`, so a line that can be read without zones has none.
     let names_zone = || {
@@ -467,19 +483,32 @@ fn command(matcher: &mut Matcher<'_>, at: usize, live: bool) -> Option<(Option<&
 }
 
 impl Command {
+    /// Returns its operation, if it is one.
+    #[doc(hidden)]
+    pub fn op(&self) -> Option<Op> {
+        if let Command::Act(action) = self { Some(action.op()) } else { None }
+    }
+
+    /// Replaces the recording of the code that it starts.
+    fn set_recording(&mut self, sent: String) {
+        if let Some(Op::StartApp { name, code, .. }) = self.op() {
+            *self = Op::StartApp { name, code, sent }.into();
+        }
+    }
+
     /// Its text in a file. That is its line, but code and files stand in lines of their own there.
     pub fn in_file(&self) -> String {
-        match self {
-            Command::Act(Action::StartApp { name, code, sent }) => code::in_file(name, code, sent),
-            Command::Act(Action::Upload { node, path, body }) => carried::in_file("upload", node, path, body),
-            Command::Head(Head::File { node, path, body }) => carried::in_file("file", node, path, body),
+        match (self, &self.op()) {
+            (_, Some(Op::StartApp { name, code, sent })) => code::in_file(name, code, sent),
+            (_, Some(Op::Upload { node, path, body })) => carried::in_file("upload", node, path, body),
+            (Command::Head(Head::File { node, path, body }), _) => carried::in_file("file", node, path, body),
             _ => self.to_string(),
         }
     }
 
     fn row_and_args(&self) -> Option<(&'static str, Args)> {
         match self {
-            Command::Act(action) => Some(verbs::line_of_action(action)),
+            Command::Act(action) => Some(verbs::line_of_op(&action.op())),
             Command::Say { whom, line } => Some(verbs::line_of_say(whom, line)),
             Command::Expect(expect) => Some(expect::line_of_expect(expect)),
             Command::Time(time) => Some(verbs::line_of_time(time)),
@@ -513,7 +542,15 @@ impl fmt::Display for Command {
     }
 }
 
+/// Its scenario line.
+impl fmt::Display for Op {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (key, args) = verbs::line_of_op(self);
+        table::row(key).map_or(Ok(()), |row| f.write_str(&render(row, &args)))
+    }
+}
+
 /// The line that does what an action does: what a button shows.
 pub fn line_of(action: &Action) -> String {
-    Command::Act(action.clone()).to_string()
+    action.op().to_string()
 }

@@ -2,11 +2,11 @@
 
 use super::versions::expected;
 use super::{Command, Condition, Head, Scenario};
+use crate::sim::compat::action::Action;
 use crate::sim::compat::versions::without_marks;
 use crate::sim::machines::disk::same_file;
 use crate::sim::model::deployment::CONF_PATH;
 use crate::sim::model::files::FileBody;
-use crate::sim::model::op::Action;
 use crate::version::Version;
 use vitrine_collections::OrdMap;
 

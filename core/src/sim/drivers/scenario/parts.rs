@@ -3,8 +3,9 @@
 use super::Command;
 use super::args::Args;
 use super::grammar::{Kind, Part};
-use crate::sim::model::fault::{Delay, Direction, Fault, Link};
-use crate::sim::model::op::Action;
+use crate::sim::compat::action::Action;
+use crate::sim::compat::fault::Fault;
+use crate::sim::model::fault::{Delay, Direction, FaultKind, Link};
 use Part::{Arg, Opt, Word};
 
 pub(crate) const NODE: Part = Arg("NODE", Kind::Node);
@@ -26,11 +27,6 @@ pub(crate) const COUNT: Kind = Kind::Number(u32::MAX as u64);
 pub(crate) const N: Part = Arg("N", COUNT);
 pub(crate) const GROUPS: Part = Arg("HOST", Kind::Groups);
 
-/// The command that a line of a fault is.
-pub(crate) fn fault(a: &Args, fault: Fault) -> Command {
-    Command::Act(Action::Fault { fault, for_us: a.maybe_num("TIME") })
-}
-
 pub(crate) fn node(a: &Args) -> String {
     a.get_text("NODE")
 }
@@ -44,8 +40,8 @@ pub(crate) fn link_of(a: &Args) -> Link {
     Link { a: a.get_text("A"), b: a.get_text("B"), dir }
 }
 
-pub(crate) fn latency(a: &Args, delay: Delay) -> Command {
-    fault(a, Fault::Latency { link: link_of(a), delay })
+pub(crate) fn latency(a: &Args, delay: Delay) -> FaultKind {
+    FaultKind::Latency { link: link_of(a), delay }
 }
 
 pub(crate) fn with_node(node: &str) -> Args {

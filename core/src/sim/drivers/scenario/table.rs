@@ -51,7 +51,6 @@ pub fn rows() -> impl Iterator<Item = &'static Verb> {
         .iter()
         .chain(faults)
         .chain(verbs::ROWS)
-        .chain(dns::ROWS)
         .chain(nodes::ROWS)
         .chain(machine::ROWS)
         .chain(kubernetes::ROWS)

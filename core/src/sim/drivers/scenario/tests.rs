@@ -4,7 +4,8 @@ use super::args::Args;
 use super::grammar::Part;
 use super::*;
 use crate::rng::Rng;
-use crate::sim::model::fault::{Fault, Link};
+use crate::sim::compat::fault::Fault;
+use crate::sim::model::fault::Link;
 use proptest::prelude::*;
 
 /// A name: mostly plain, sometimes a word of the language or something that needs quotes.
@@ -90,7 +91,7 @@ fn any_args(rng: &mut Rng, parts: &'static [Part], mut args: Args) -> Args {
 }
 
 fn any_command(rng: &mut Rng, verb: &Verb) -> Command {
-    (verb.make)(&any_args(rng, verb.parts, Args::new()))
+    verb.make.command(&any_args(rng, verb.parts, Args::new()))
 }
 
 /// Reads a command as in a file.
@@ -143,7 +144,7 @@ fn every_argument_of_every_row_is_kept() {
     for row in table::rows().filter(|r| r.name != "say") {
         for choice in 0..6 {
             let args = full_args(row.parts, choice, Args::new());
-            assert_eq!((row.make)(&args).to_string(), render(row, &args), "{}", row.key);
+            assert_eq!(row.make.command(&args).to_string(), render(row, &args), "{}", row.key);
         }
     }
 }
@@ -586,16 +587,36 @@ fn help_says_how_a_command_is_written() {
     assert_eq!(parse_line("kill A1").unwrap().help_text(), None);
 }
 
-/// Builds without their `cfg` lack both entries: tests/released matches both enums exhaustively.
+/// Only unit tests have these two entries. The released `Fault` has no variant for the first.
 #[test]
-fn conditional_faults_and_conditions_work_like_released_ones() {
+fn later_faults_and_conditions_work_like_released_ones() {
     let play = |lines: &str| {
         let text = format!("vitrine 1\ncluster timeout 2s\nformed\n{lines}\n");
         Scenario::parse(&text).unwrap().run(1_000_000).unwrap()
     };
     let (world, outcome) = play("x-test-fault A1 for 1s\nexpect x-test-condition A1");
     assert!(outcome.is_ok(), "{outcome:?}");
-    assert!(Scenario::of(&world).unwrap().to_text().contains("x-test-fault A1 for 1s"));
+    let saved = Scenario::of(&world).unwrap().to_text();
+    assert!(saved.contains("x-test-fault A1 for 1s"));
+    assert!(Scenario::parse(&saved).unwrap().run(1_000_000).unwrap().1.is_ok());
+    let active = &world.active_faults()[0];
+    assert_eq!((active.fault.node().as_deref(), &*active.text), (Some("A1"), "A1 has the test fault"));
     let (_, outcome) = play("x-test-fault A1 for 1s\nrun for 2s\nexpect x-test-condition A1");
     assert!(format!("{:?}", outcome.failures).contains("A1 is not paused"), "{outcome:?}");
+}
+
+#[test]
+fn every_action_survives_the_conversion_to_an_operation() {
+    let mut rng = Rng::new(7);
+    let commands = table::rows()
+        .flat_map(|row| [row; 20])
+        .map(|row| row.make.command(&any_args(&mut rng, row.parts, Args::new())));
+    let marked = ["", "\n", "port 1\n"].map(|before| Action::Restart {
+        node: "A1".into(),
+        conf: Some(format!("{before}# vitrine-version: valkey-9")),
+        empty_disk: false,
+    });
+    for command in commands.chain(marked.map(Command::Act)) {
+        assert!(command.op().is_none_or(|op| Command::from(op) == command), "{command}");
+    }
 }

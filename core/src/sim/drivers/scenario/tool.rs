@@ -4,8 +4,10 @@
 
 use super::grammar::{Group, Kind, Part, Verb, render_args};
 use super::{table, verbs};
-use crate::sim::model::fault::Fault;
-use crate::sim::model::op::Action;
+use crate::sim::compat::action::Action;
+use crate::sim::compat::fault::Fault;
+use crate::sim::model::fault::FaultKind;
+use crate::sim::model::op::Op;
 
 /// The symbol of what has no tool.
 pub const NO_ICON: &str = "i-dot";
@@ -321,7 +323,7 @@ impl Verb {
     }
 }
 
-impl Fault {
+impl FaultKind {
     /// The symbol of the tool that makes such a fault, in static/index.html.
     pub fn icon(&self) -> &'static str {
         table::tool(self.line().0, self.tool_number()).map_or(NO_ICON, |tool| tool.icon)
@@ -339,9 +341,9 @@ impl Fault {
 impl Action {
     /// The symbol of the tool that does such a thing, in static/index.html; [`NO_ICON`] for what visitors and clients do.
     pub fn icon(&self) -> &'static str {
-        match self {
-            Action::Fault { fault, .. } => fault.icon(),
-            other => table::tool(verbs::line_of_action(other).0, 0).map_or(NO_ICON, |tool| tool.icon),
+        match self.op() {
+            Op::Fault { fault, .. } => fault.icon(),
+            other => table::tool(verbs::line_of_op(&other).0, 0).map_or(NO_ICON, |tool| tool.icon),
         }
     }
 }

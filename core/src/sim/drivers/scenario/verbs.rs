@@ -1,15 +1,16 @@
 //! The rows of everything that can be done to a world but faults, which have theirs in [`crate::sim::model::fault`], and the line of every action.
 //!
-//! [`line_of_action`] matches without a catch-all: a new kind of action does not compile without a line.
+//! [`line_of_op`] matches without a catch-all: a new kind of action does not compile without a line.
 
 use super::args::Args;
 use super::grammar::{self, Group, Kind, Part, Verb};
 use super::parts::*;
 use super::tool::{Ask, Fit, IN_FILE, WAY, WORDS, ask, choose, tool};
 use super::{Command, TimeCommand, Whom, versions};
+use crate::sim::compat::action::Action;
 use crate::sim::machines::trace::TraceClass;
 use crate::sim::model::fault::Scope;
-use crate::sim::model::op::{Action, Channel, Login, Target};
+use crate::sim::model::op::{Channel, Login, Op, Target};
 use crate::sim::processes::zones::{in_zone, zone_in};
 use Group as G;
 use Part::{Arg, Opt, Word};
@@ -73,12 +74,12 @@ const fn row(
     grammar::row(group, name, parts, help, example, make).keyed(key)
 }
 
-fn act(action: Action) -> Command {
-    Command::Act(action)
+fn act(op: Op) -> Command {
+    op.into()
 }
 
 fn heal(scope: Scope) -> Command {
-    act(Action::Heal { scope })
+    act(Op::Heal { scope })
 }
 
 /// The rows.
@@ -95,49 +96,49 @@ pub(crate) static ROWS: &[Verb] = &[
         "each> CLUSTER FORGET $id(A1)", |a| Command::Say { whom: Whom::Each, line: a.get_text("LINE") }),
     row(G::Clients, "terminal", "terminal", &[NODE],
         "Opens another redis-cli to a node. Clients and terminals are numbered from 0 in order of creation; the operator that forms a cluster is the first.",
-        "terminal A1", |a| act(Action::OpenTerminal { target: Target::Node(node(a)) })),
+        "terminal A1", |a| act(Op::OpenTerminal { target: Target::Node(node(a)) })),
     row(G::Clients, "terminal-cluster", "terminal", &[Word("cluster")],
         "Opens another redis-cli -c.",
-        "terminal cluster", |_| act(Action::OpenTerminal { target: Target::Cluster })),
+        "terminal cluster", |_| act(Op::OpenTerminal { target: Target::Cluster })),
     row(G::Clients, "type", "type", &[N, Arg("LINE", Kind::Rest)],
         "Runs a command in the terminal with this number.",
-        "type 1 SET color blue", |a| act(Action::TypeLine { terminal: a.get_num("N"), line: a.get_text("LINE") })),
+        "type 1 SET color blue", |a| act(Op::TypeLine { terminal: a.get_num("N"), line: a.get_text("LINE") })),
     row(G::Clients, "interrupt", "interrupt", &[N],
         "Presses Ctrl-C in a terminal.",
-        "interrupt 1", |a| act(Action::Interrupt { terminal: a.get_num("N") })),
+        "interrupt 1", |a| act(Op::Interrupt { terminal: a.get_num("N") })),
     row(G::Clients, "client", "client", &[Arg("NAME", Kind::Text)],
         "Adds a plain client on its own host. It sends raw bytes, and is meant for tests.",
-        "client probe", |a| act(Action::AddClient { name: a.get_text("NAME") })),
+        "client probe", |a| act(Op::AddClient { name: a.get_text("NAME") })),
     row(G::Clients, "connect", "connect", &[N, NODE],
         "A plain client connects to a node.",
-        "connect 1 A1", |a| act(Action::Connect { client: a.get_num("N"), node: node(a) })),
+        "connect 1 A1", |a| act(Op::Connect { client: a.get_num("N"), node: node(a) })),
     row(G::Clients, "send", "send", &[N, Arg("BYTES", Kind::Bytes)],
         "A plain client sends bytes. The run of a test also uses it to record the calls of the host `app`.",
-        r#"send 1 "PING\r\n""#, |a| act(Action::Send { client: a.get_num("N"), bytes: a.get_bytes("BYTES") })),
+        r#"send 1 "PING\r\n""#, |a| act(Op::Send { client: a.get_num("N"), bytes: a.get_bytes("BYTES") })),
     row(G::Clients, "disconnect", "disconnect", &[N],
         "A plain client closes its connection.",
-        "disconnect 1", |a| act(Action::Disconnect { client: a.get_num("N") })),
+        "disconnect 1", |a| act(Op::Disconnect { client: a.get_num("N") })),
     row(G::Clients, "move-slots", "move-slots", &[Arg("SLOTS", Kind::SlotRanges), Word("to"), NODE, Opt(&[Word("auth"), Arg("USER", Kind::Text), Arg("PASSWORD", Kind::Text)])],
         "Starts moving these slots and their keys to a master, with the commands of `redis-cli --cluster reshard`. One move runs at a time.",
-        "move-slots 0-99,200 to B1", |a| act(Action::MoveSlots {
+        "move-slots 0-99,200 to B1", |a| act(Op::MoveSlots {
             slots: a.get_ranges("SLOTS"), to: node(a), login: a.maybe_text("USER").map(|user| Login { user, password: a.get_text("PASSWORD") }),
         })),
     row(G::Clients, "move-slots-stop", "move-slots", &[Word("stop")],
         "Stops the move after the current command. A slot may stay half moved; moving it again finishes it.",
-        "move-slots stop", |_| act(Action::StopMovingSlots)),
+        "move-slots stop", |_| act(Op::StopMovingSlots)),
 
     row(G::Process, "resume", "resume", &[NODE],
         "SIGCONT: a paused process continues.",
-        "resume A1", |a| act(Action::Resume { node: node(a) }))
+        "resume A1", |a| act(Op::Resume { node: node(a) }))
         .tools(&[tool("Resume", "i-play").fits(Fit::Paused).key("P")]),
     row(G::Process, "start", "start", &[NODE],
         "Restores power to the host if needed, and starts the process.",
-        "start A1", |a| act(Action::Start { node: node(a) }))
+        "start A1", |a| act(Op::Start { node: node(a) }))
         .tools(&[tool("Start", "i-play").fits(Fit::Down)]),
     row(G::Process, "restart", "restart", &[NODE, versions::AS, Opt(&[Word("conf"), Arg("CONF", Kind::Block)]), Opt(&[Word("empty-disk")])],
         "Sends SIGTERM, then starts the process again: as another version, with another redis.conf, or on an empty disk.",
-        "restart A1 empty-disk", |a| act(Action::Restart {
-            node: node(a), conf: versions::conf_in(a), empty_disk: a.has("empty-disk"),
+        "restart A1 empty-disk", |a| act(Op::Restart {
+            node: node(a), conf: a.maybe_text("CONF"), version: versions::version_in(a), empty_disk: a.has("empty-disk"),
         }))
         .tools(&[
             tool("Restart", "i-restart").fits(Fit::There).shown().help("Sends SIGTERM, then starts the process again."),
@@ -149,27 +150,27 @@ pub(crate) static ROWS: &[Verb] = &[
         ]),
     row(G::Process, "blackout", "blackout", &[Part::Opt(&[Arg("NODE", Kind::NamesTill(&["for"]))]), FOR],
         "These hosts lose power at the same time, as with `crash` for each. Without names, all nodes do.",
-        "blackout A1 B1 for 20s", |a| act(Action::Blackout { nodes: a.get_names("NODE"), for_us: a.maybe_num("TIME") })),
+        "blackout A1 B1 for 20s", |a| act(Op::Blackout { nodes: a.get_names("NODE"), for_us: a.maybe_num("TIME") })),
     row(G::Process, "write-conf", "write-conf", &[NODE, Arg("CONF", Kind::Block)],
         "Writes another redis.conf to the disk of a node. It takes effect at the next start.",
-        r#"write-conf A1 "port 7001\nappendonly yes\n""#, |a| act(Action::WriteConf { node: node(a), conf: a.get_text("CONF") }))
+        r#"write-conf A1 "port 7001\nappendonly yes\n""#, |a| act(Op::WriteConf { node: node(a), conf: a.get_text("CONF") }))
         .tools(&[tool("Write another redis.conf", "i-conf").asks(&[CONF]).help("It takes effect at the next start.")]),
     row(G::Process, "readdress", "readdress", &[NODE, Arg("IP", Kind::Text)],
         "Changes the IP address of a node that is down, as when a pod is rescheduled. The other nodes learn it when the node contacts them.",
-        "readdress A1 10.244.0.1", |a| act(Action::Readdress { node: node(a), ip: a.get_text("IP") })),
+        "readdress A1 10.244.0.1", |a| act(Op::Readdress { node: node(a), ip: a.get_text("IP") })),
     row(G::Disk, "copy", "copy", &[NODE, Arg("PATH", Kind::Text), Arg("TO", Kind::Node), Part::Opt(&[Part::Word("as"), Arg("NAME", Kind::Text)])],
         "Copies a file from one node's disk to another's, as scp does. Both nodes may be running.",
-        "copy A1 dump-1.rdb B1 as dump-2.rdb", |a| act(Action::CopyFile {
+        "copy A1 dump-1.rdb B1 as dump-2.rdb", |a| act(Op::CopyFile {
             node: node(a), path: a.get_text("PATH"), to: a.get_text("TO"), to_path: a.maybe_text("NAME"),
         })),
     row(G::Process, "wipe", "wipe", &[NODE],
         "Deletes everything except redis.conf from the disk of a node that is down.",
-        "wipe A1", |a| act(Action::WipeDisk { node: node(a) }))
+        "wipe A1", |a| act(Op::WipeDisk { node: node(a) }))
         .tools(&[tool("Wipe the disk", "i-empty").fits(Fit::Down)]),
 
     row(G::Network, "reset", "reset", &[A, B, DIR, Opt(&[Arg("channel", Kind::Choice(CHANNELS))])],
         "Resets the connections between two hosts.",
-        "reset A1 A2 resp", |a| act(Action::ResetConnections {
+        "reset A1 A2 resp", |a| act(Op::ResetConnections {
             link: link_of(a),
             channel: match a.maybe_text("channel").as_deref() {
                 Some("resp") => Some(Channel::Resp),
@@ -181,30 +182,30 @@ pub(crate) static ROWS: &[Verb] = &[
             .asks(&[choose("channel", "Connections", &[("", "all"), ("resp", "clients and replication"), ("bus", "the bus")]), WAY])]),
     row(G::Network, "drop", "drop", &[Arg("MESSAGE", Kind::Number(u64::MAX)), Opt(&[Word("reset")])],
         "Drops the in-flight message with this number. TCP retransmits it, unless its connection is reset too (`reset`).",
-        "drop 812 reset", |a| act(Action::DropMessage { message: a.get_num("MESSAGE"), reset: a.has("reset") }))
+        "drop 812 reset", |a| act(Op::DropMessage { message: a.get_num("MESSAGE"), reset: a.has("reset") }))
         .tools(&[
             tool("Drop", "i-loss").help("The message is lost. TCP retransmits it after a timeout, and later messages wait."),
             tool("Drop, with its connection", "i-reset").given(&[(WORDS, "reset")]).help("The message is lost permanently, and its connection is closed."),
         ]),
     row(G::Network, "delay", "delay", &[Arg("MESSAGE", Kind::Number(u64::MAX)), Arg("LATE", Kind::Time)],
         "Delays a message in flight, and everything after it on the same connection.",
-        "delay 812 500ms", |a| act(Action::DelayMessage { message: a.get_num("MESSAGE"), by_us: a.get_num("LATE") }))
+        "delay 812 500ms", |a| act(Op::DelayMessage { message: a.get_num("MESSAGE"), by_us: a.get_num("LATE") }))
         .tools(&[tool("Delay", "i-delay").asks(&[ask("LATE", "By", &["500ms", "2s", "10s"])])
             .help("The message arrives later, and so does everything after it on the same connection.")]),
     row(G::Network, "double", "double", &[Arg("MESSAGE", Kind::Number(u64::MAX))],
         "A message in flight arrives twice.",
-        "double 812", |a| act(Action::DuplicateMessage { message: a.get_num("MESSAGE") }))
+        "double 812", |a| act(Op::DuplicateMessage { message: a.get_num("MESSAGE") }))
         .tools(&[tool("Duplicate", "i-dup").help("It arrives twice; TCP discards the duplicate.")]),
 
     row(G::Disk, "disk-sync", "disk-sync", &[NODE],
         "The kernel writes all pending data to disk now.",
-        "disk-sync A1", |a| act(Action::SyncDisk { node: node(a) }))
+        "disk-sync A1", |a| act(Op::SyncDisk { node: node(a) }))
         .tools(&[tool("Sync the disk", "i-safe")]),
     row(G::Disk, "flip-bits", "flip-bits", &[
             NODE, Opt(&[Word("file"), Arg("PATH", Kind::Text)]), Opt(&[Word("at"), Arg("OFFSET", Kind::Number(u64::MAX))]),
             Opt(&[Word("bit"), Arg("BIT", Kind::Number(u8::MAX as u64))]), Opt(&[Word("count"), Arg("COUNT", Kind::Number(u32::MAX as u64))])],
         "Flips bits in a file on disk: bit 0 to 7 of the byte at an offset, or this many at random offsets.",
-        "flip-bits A1 file dump-1.rdb at 100 bit 3", |a| act(Action::FlipBits {
+        "flip-bits A1 file dump-1.rdb at 100 bit 3", |a| act(Op::FlipBits {
             node: node(a), path: a.maybe_text("PATH"), offset: a.maybe_num("OFFSET"), bit: a.get_num("BIT"), count: a.get_num("COUNT"),
         }))
         .tools(&[tool("Flip bits", "i-flip").shown().help("Flips bits of files on disk. The next read returns the wrong data.").asks(&[
@@ -245,7 +246,8 @@ pub(crate) static ROWS: &[Verb] = &[
         .tools(&[tool("Heal its disk", "i-check")]),
     row(G::Healing, "end", "end", &[Arg("FAULT", Kind::Number(u32::MAX as u64))],
         "Ends one fault, by its number in the list of active faults.",
-        "end 3", |a| act(Action::EndFault { fault: a.get_num("FAULT") })),
+        "end 3", |a| act(Op::EndFault { fault: a.get_num("FAULT") })),
+    row(G::Healing, "heal-dns", "heal", &[Word("dns")], "Ends all DNS faults.", "heal dns", |_| act(Op::HealDns)),
 
     row(G::Time, "run-for", "run", &[Word("for"), Arg("TIME", Kind::Time)],
         "Advances virtual time.",
@@ -294,18 +296,17 @@ pub(crate) static ROWS: &[Verb] = &[
 ];
 
 /// The row and the arguments of an action.
-pub(crate) fn line_of_action(action: &Action) -> (&'static str, Args) {
-    use Action as X;
-    match action {
-        X::Fault { fault, for_us } => {
+pub(crate) fn line_of_op(op: &Op) -> (&'static str, Args) {
+    match op {
+        Op::Fault { fault, for_us } => {
             let (key, args) = fault.line();
             (key, args.opt_num("TIME", *for_us))
         }
-        X::EndFault { fault } => ("end", Args::new().num("FAULT", *fault)),
-        X::Heal { scope } => match scope {
+        Op::EndFault { fault } => ("end", Args::new().num("FAULT", *fault)),
+        Op::Heal { scope } => match scope {
             Scope::Everything => ("heal", Args::new()),
             Scope::Network => ("heal-network", Args::new()),
-            Scope::Link { .. } if scope.is_dns() => ("heal-dns", Args::new()),
+
             Scope::Link { a, b } => ("heal-link", Args::new().text("A", a).text("B", b)),
             Scope::Node { node } => match zone_in(node) {
                 Some(zone) => ("heal-zone", Args::new().text("ZONE", zone)),
@@ -315,22 +316,22 @@ pub(crate) fn line_of_action(action: &Action) -> (&'static str, Args) {
             Scope::Clock { node } => ("heal-clock", with_node(node)),
             Scope::Disk { node } => ("heal-disk", with_node(node)),
         },
-        X::Start { node } => ("start", with_node(node)),
-        X::Resume { node } => ("resume", with_node(node)),
-        X::Restart { node, conf, empty_disk } => {
-            ("restart", versions::with_conf(with_node(node), conf.as_deref()).flag("empty-disk", *empty_disk))
-        }
-        X::WipeDisk { node } => ("wipe", with_node(node)),
-        X::Readdress { node, ip } => ("readdress", with_node(node).text("IP", ip)),
-        X::WriteConf { node, conf } => match action.machine_change() {
-            Some((_, change)) => super::machine::line_of(node, &change),
-            None => ("write-conf", with_node(node).text("CONF", conf)),
-        },
-        X::CopyFile { node, path, to, to_path } => {
+        Op::HealDns => ("heal-dns", Args::new()),
+        Op::Start { node } => ("start", with_node(node)),
+        Op::Resume { node } => ("resume", with_node(node)),
+        Op::Restart { node, conf, version, empty_disk } => (
+            "restart",
+            versions::with_conf(with_node(node), conf.as_ref(), *version).flag("empty-disk", *empty_disk),
+        ),
+        Op::WipeDisk { node } => ("wipe", with_node(node)),
+        Op::Readdress { node, ip } => ("readdress", with_node(node).text("IP", ip)),
+        Op::WriteConf { node, conf } => ("write-conf", with_node(node).text("CONF", conf)),
+        Op::SetMachine { node, change } => super::machine::line_of(node, change),
+        Op::CopyFile { node, path, to, to_path } => {
             ("copy", with_node(node).text("PATH", path).text("TO", to).opt_text("NAME", to_path.as_ref()))
         }
-        X::SyncDisk { node } => ("disk-sync", with_node(node)),
-        X::FlipBits { node, path, offset, bit, count } => (
+        Op::SyncDisk { node } => ("disk-sync", with_node(node)),
+        Op::FlipBits { node, path, offset, bit, count } => (
             "flip-bits",
             with_node(node)
                 .opt_text("PATH", path.as_ref())
@@ -338,49 +339,49 @@ pub(crate) fn line_of_action(action: &Action) -> (&'static str, Args) {
                 .opt_num("BIT", Some(*bit).filter(|&b| b > 0))
                 .opt_num("COUNT", Some(*count).filter(|&c| c > 0)),
         ),
-        X::ResetConnections { link, channel } => {
+        Op::ResetConnections { link, channel } => {
             let channel = channel.map(|c| match c {
                 Channel::Resp => "resp".to_string(),
                 Channel::Bus => "bus".to_string(),
             });
             ("reset", with_link(link).opt_text("channel", channel.as_ref()))
         }
-        X::DropMessage { message, reset } => {
+        Op::DropMessage { message, reset } => {
             ("drop", Args::new().num("MESSAGE", *message).flag("reset", *reset))
         }
-        X::DelayMessage { message, by_us } => {
+        Op::DelayMessage { message, by_us } => {
             ("delay", Args::new().num("MESSAGE", *message).num("LATE", *by_us))
         }
-        X::DuplicateMessage { message } => ("double", Args::new().num("MESSAGE", *message)),
-        X::OpenTerminal { target: Target::Node(node) } => ("terminal", with_node(node)),
-        X::OpenTerminal { target: Target::Cluster } => ("terminal-cluster", Args::new()),
-        X::TypeLine { terminal, line } => ("type", Args::new().num("N", *terminal).text("LINE", line)),
-        X::Interrupt { terminal } => ("interrupt", Args::new().num("N", *terminal)),
-        X::AddClient { name } => ("client", Args::new().text("NAME", name)),
-        X::Connect { client, node } => ("connect", with_node(node).num("N", *client)),
-        X::Send { client, bytes } => ("send", Args::new().num("N", *client).bytes("BYTES", bytes)),
-        X::Disconnect { client } => ("disconnect", Args::new().num("N", *client)),
-        X::StartWorkload { name, workload } => super::workload::line_of_workload(name, workload),
-        X::MoveSlots { slots, to, login } => {
+        Op::DuplicateMessage { message } => ("double", Args::new().num("MESSAGE", *message)),
+        Op::OpenTerminal { target: Target::Node(node) } => ("terminal", with_node(node)),
+        Op::OpenTerminal { target: Target::Cluster } => ("terminal-cluster", Args::new()),
+        Op::TypeLine { terminal, line } => ("type", Args::new().num("N", *terminal).text("LINE", line)),
+        Op::Interrupt { terminal } => ("interrupt", Args::new().num("N", *terminal)),
+        Op::AddClient { name } => ("client", Args::new().text("NAME", name)),
+        Op::Connect { client, node } => ("connect", with_node(node).num("N", *client)),
+        Op::Send { client, bytes } => ("send", Args::new().num("N", *client).bytes("BYTES", bytes)),
+        Op::Disconnect { client } => ("disconnect", Args::new().num("N", *client)),
+        Op::StartWorkload { name, workload } => super::workload::line_of_workload(name, workload),
+        Op::MoveSlots { slots, to, login } => {
             let (user, password) = login.as_ref().map(|login| (&login.user, &login.password)).unzip();
             (
                 "move-slots",
                 with_node(to).ranges("SLOTS", slots).opt_text("USER", user).opt_text("PASSWORD", password),
             )
         }
-        X::Blackout { nodes, for_us } => {
+        Op::Blackout { nodes, for_us } => {
             let named = if nodes.is_empty() { Args::new() } else { Args::new().names("NODE", nodes) };
             ("blackout", named.opt_num("TIME", *for_us))
         }
-        X::StartApp { name, code, sent } => ("code", super::code::args_of(name, code, sent)),
-        X::StopApp { name } => ("code-stop", Args::new().text("NAME", name)),
-        X::AddNode { node } => (super::nodes::ADD, super::nodes::args_of(node)),
-        X::RemoveNode { node } => ("remove-node", with_node(node)),
-        X::Zone { zone, nodes } => ("zone", Args::new().text("ZONE", zone).names("NODE", nodes)),
-        X::Upload { node, path, body } => ("upload", super::carried::args_of(node, path, body)),
-        X::DeleteFile { node, path } => ("delete-file", with_node(node).text("PATH", path)),
-        X::StopMovingSlots => ("move-slots-stop", Args::new()),
-        X::StopWorkload { name } => ("workload-stop", Args::new().text("NAME", name)),
+        Op::StartApp { name, code, sent } => ("code", super::code::args_of(name, code, sent)),
+        Op::StopApp { name } => ("code-stop", Args::new().text("NAME", name)),
+        Op::AddNode { node, version } => (super::nodes::ADD, super::nodes::args_of(node, *version)),
+        Op::RemoveNode { node } => ("remove-node", with_node(node)),
+        Op::Zone { zone, nodes } => ("zone", Args::new().text("ZONE", zone).names("NODE", nodes)),
+        Op::Upload { node, path, body } => ("upload", super::carried::args_of(node, path, body)),
+        Op::DeleteFile { node, path } => ("delete-file", with_node(node).text("PATH", path)),
+        Op::StopMovingSlots => ("move-slots-stop", Args::new()),
+        Op::StopWorkload { name } => ("workload-stop", Args::new().text("NAME", name)),
     }
 }
 

@@ -39,20 +39,14 @@ pub(crate) static ROWS: &[Verb] = &[
         })).keyed("expect-version"),
 ];
 
-fn version_in(args: &Args) -> Option<Version> {
+pub(super) fn version_in(args: &Args) -> Option<Version> {
     args.maybe_text("version")?.parse().ok()
 }
 
-/// The field `conf` of a command with the options `conf` and `as`.
-pub(super) fn conf_in(args: &Args) -> Option<String> {
-    join(args.maybe_text("CONF"), version_in(args))
-}
-
-/// Adds the options `conf` and `as` that such a field stands for.
-pub(super) fn with_conf(args: Args, packed: Option<&str>) -> Args {
-    let (conf, version) = split(packed);
+/// Adds the options `conf` and `as`.
+pub(super) fn with_conf(args: Args, conf: Option<&String>, version: Option<Version>) -> Args {
     let name = version.map(|version| version.name().to_owned());
-    args.opt_text("CONF", conf.map(str::to_owned).as_ref()).opt_text("version", name.as_ref())
+    args.opt_text("CONF", conf).opt_text("version", name.as_ref())
 }
 
 /// Returns the node and the version of an `expect version`.

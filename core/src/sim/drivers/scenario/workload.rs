@@ -5,8 +5,9 @@
 
 use super::Command;
 use super::args::Args;
-use super::grammar::{Group, Kind, Part, Verb};
-use crate::sim::model::op::Action;
+use super::grammar::{Group, Kind, Make, Part, Verb};
+use crate::sim::compat::action::Action;
+use crate::sim::model::op::Op;
 use crate::sim::model::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
 use Part::{Arg, Either, Opt, Word};
 
@@ -153,7 +154,7 @@ pub(crate) static ROWS: &[Verb] = &[
                those addresses.",
         example: "workload app clients 50 seeds A1 B1 rate 500 keys 1000 zipf 0.99 values 64B reads 90%",
         tools: &[],
-        make: |a| Command::Act(Action::StartWorkload { name: a.get_text("NAME"), workload: Box::new(workload(a)) }),
+        make: Make::Command(|a| Op::StartWorkload { name: a.get_text("NAME"), workload: Box::new(workload(a)) }.into()),
     },
     Verb {
         name: "workload",
@@ -163,7 +164,7 @@ pub(crate) static ROWS: &[Verb] = &[
         help: "Stops a workload from starting operations. It can be restarted immediately, for example with other seeds; operations still in flight are then abandoned.",
         example: "workload app stop",
         tools: &[],
-        make: |a| Command::Act(Action::StopWorkload { name: a.get_text("NAME") }),
+        make: Make::Command(|a| Op::StopWorkload { name: a.get_text("NAME") }.into()),
     },
 ];
 

@@ -5,8 +5,10 @@
 use super::dice::{Dice, SECOND_US};
 use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::model::fault::Fault;
-use crate::sim::model::op::Action;
+use crate::sim::compat::action::Action;
+use crate::sim::compat::fault::Fault;
+use crate::sim::model::fault::FaultKind;
+use crate::sim::model::op::Op;
 use crate::store::slot::{SLOTS, key_slot};
 
 /// What the seed of this generator differs by.
@@ -59,8 +61,8 @@ impl Plot<'_> {
         self.dice.names[node].clone()
     }
 
-    fn act(&mut self, action: Action) {
-        self.case.deeds.push(Deed { at_us: self.at_us, action });
+    fn act(&mut self, action: Op) {
+        self.case.deeds.push(Deed { at_us: self.at_us, action: action.into() });
     }
 
     fn wait(&mut self, up_to_us: u64) {
@@ -68,7 +70,7 @@ impl Plot<'_> {
     }
 
     fn say(&mut self, node: usize, line: String) {
-        self.act(Action::TypeLine { terminal: node as u32, line });
+        self.act(Op::TypeLine { terminal: node as u32, line });
         self.wait(SECOND_US / 2);
     }
 
@@ -84,14 +86,14 @@ impl Plot<'_> {
             }
         }
         // These restarts have the redis.conf of a cluster's node.
-        self.case.deeds.retain(|deed| !matches!(deed.action, Action::Restart { conf: Some(_), .. }));
+        self.case.deeds.retain(|deed| !matches!(deed.action.op(), Op::Restart { conf: Some(_), .. }));
     }
 
     /// SIGTERM, and SIGKILL a little later.
     fn stop(&mut self, node: usize) {
-        self.act(Fault::Shutdown { node: self.name(node) }.now());
+        self.act(FaultKind::Shutdown { node: self.name(node) }.now());
         self.wait(SECOND_US / 4);
-        self.act(Fault::Kill { node: self.name(node) }.now());
+        self.act(FaultKind::Kill { node: self.name(node) }.now());
     }
 
     /// Nodes stop, and come back with another address or port, as pods do.
@@ -100,15 +102,15 @@ impl Plot<'_> {
             self.stop(node);
             self.moves += 1;
             if self.dice.chance(70) {
-                self.act(Action::Readdress { node: self.name(node), ip: format!("10.244.0.{}", self.moves) });
+                self.act(Op::Readdress { node: self.name(node), ip: format!("10.244.0.{}", self.moves) });
             } else {
                 let conf = format!("{}port {}\n", self.case.setup.nodes[node].conf, 8000 + self.moves);
-                self.act(Action::WriteConf { node: self.name(node), conf });
+                self.act(Op::WriteConf { node: self.name(node), conf });
             }
         }
         for &node in nodes {
             self.wait(8 * SECOND_US / nodes.len() as u64);
-            self.act(Action::Start { node: self.name(node) });
+            self.act(Op::Start { node: self.name(node) });
         }
     }
 
@@ -128,7 +130,7 @@ impl Plot<'_> {
         let to = if self.dice.chance(70) { from } else { self.any_node() };
         let (keeper, backup) = (self.any_node(), format!("backup-{}.rdb", self.at_us));
         let names = self.dice.names.clone();
-        let copy = |node: usize, path: String, to: usize, to_path: String| Action::CopyFile {
+        let copy = |node: usize, path: String, to: usize, to_path: String| Op::CopyFile {
             node: names[node].clone(),
             path,
             to: names[to].clone(),
@@ -142,7 +144,7 @@ impl Plot<'_> {
         // Some forget that a server with an append-only file does not read the dump.
         let switches_aof = has_aof && self.dice.chance(80);
         let conf = switches_aof.then(|| format!("{}appendonly no\n", self.case.setup.nodes[to].conf));
-        self.act(Action::Restart { node: self.name(to), conf, empty_disk: false });
+        self.act(Op::restart(self.name(to), conf));
         if switches_aof {
             self.wait(3 * SECOND_US);
             self.say(to, "CONFIG SET appendonly yes".into());

@@ -10,7 +10,8 @@
 use super::{Complaint, Deed, Finding};
 use crate::sim::clients::workload::draw::Op;
 use crate::sim::clients::workload::history::{Outcome, Seen, WriteId};
-use crate::sim::model::op::Action;
+use crate::sim::compat::action::Action;
+use crate::sim::model;
 use crate::sim::model::workload::Workload;
 use crate::sim::observers::check::linear::{self, Did, Staleness, Verdict as Order};
 use crate::sim::world::World;
@@ -24,9 +25,9 @@ const ORDER_STEPS_MAX: u64 = 200_000;
 pub(super) type ByKey = OrdMap<Rc<str>, Vec<linear::Op>>;
 
 /// The workloads of a case.
-pub(super) fn workloads(deeds: &[Deed]) -> impl Iterator<Item = &Workload> {
-    deeds.iter().filter_map(|deed| match &deed.action {
-        Action::StartWorkload { workload, .. } => Some(&**workload),
+pub(super) fn workloads(deeds: &[Deed]) -> impl Iterator<Item = Box<Workload>> {
+    deeds.iter().filter_map(|deed| match deed.action.op() {
+        model::Op::StartWorkload { workload, .. } => Some(workload),
         _ => None,
     })
 }

@@ -1,7 +1,8 @@
 //! What the sweep throws to get faults. How each is drawn stands with its declaration ([`crate::sim::model::fault`]).
 
 use crate::rng::Rng;
-use crate::sim::model::fault::{DECLARED, Delay, Direction, Fault, Link, Shape};
+use crate::sim::compat::fault::Fault;
+use crate::sim::model::fault::{DECLARED, Delay, Direction, FaultKind, Link, Shape};
 use std::ops::Range;
 
 pub(super) const SECOND_US: u64 = 1_000_000;
@@ -36,16 +37,16 @@ pub(crate) struct Drawn {
 
 #[derive(Clone, Copy)]
 enum Make {
-    OnNode(fn(&mut Dice, String) -> Fault),
-    OnLink(fn(&mut Dice, Link) -> Fault),
+    OnNode(fn(&mut Dice, String) -> FaultKind),
+    OnLink(fn(&mut Dice, Link) -> FaultKind),
 }
 
-pub(crate) const fn drawn(die: Die, faces: Range<u64>, make: fn(&mut Dice, String) -> Fault) -> Drawn {
+pub(crate) const fn drawn(die: Die, faces: Range<u64>, make: fn(&mut Dice, String) -> FaultKind) -> Drawn {
     Drawn { die, faces, make: Make::OnNode(make) }
 }
 
 /// A fault of the network.
-pub(crate) const fn drawn_link(faces: Range<u64>, make: fn(&mut Dice, Link) -> Fault) -> Drawn {
+pub(crate) const fn drawn_link(faces: Range<u64>, make: fn(&mut Dice, Link) -> FaultKind) -> Drawn {
     Drawn { die: Die::Network, faces, make: Make::OnLink(make) }
 }
 
@@ -120,7 +121,7 @@ impl Dice {
     }
 
     /// Throws a die with so many faces. What the fault is about comes first.
-    pub fn throw(&mut self, die: Die, faces: u64) -> Option<Fault> {
+    pub fn throw(&mut self, die: Die, faces: u64) -> Option<FaultKind> {
         if die == Die::Network {
             let link = self.link();
             let face = self.below(faces);
@@ -132,14 +133,14 @@ impl Dice {
     }
 
     /// The fault that a face of a die is, for a node.
-    pub fn at_face(&mut self, die: Die, face: u64, node: &str) -> Option<Fault> {
+    pub fn at_face(&mut self, die: Die, face: u64, node: &str) -> Option<FaultKind> {
         drawn_faults().find_map(|drawn| drawn.at(die, face, self, node))
     }
 }
 
 impl Drawn {
     /// The fault for a node, if the face is one of its own.
-    pub fn at(&self, die: Die, face: u64, dice: &mut Dice, node: &str) -> Option<Fault> {
+    pub fn at(&self, die: Die, face: u64, dice: &mut Dice, node: &str) -> Option<FaultKind> {
         match self.make {
             Make::OnNode(make) if self.die == die && self.faces.contains(&face) => {
                 Some(make(dice, node.to_string()))
@@ -148,7 +149,7 @@ impl Drawn {
         }
     }
 
-    fn at_link(&self, face: u64, dice: &mut Dice, link: &Link) -> Option<Fault> {
+    fn at_link(&self, face: u64, dice: &mut Dice, link: &Link) -> Option<FaultKind> {
         match self.make {
             Make::OnLink(make) if self.faces.contains(&face) => Some(make(dice, link.clone())),
             _ => None,

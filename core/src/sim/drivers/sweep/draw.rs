@@ -6,9 +6,10 @@
 use super::dice::{Dice, Die, SECOND_US};
 use super::{Case, Deed, FIRST_SENTINEL_SEED, membership, upgrades, with_sentinels};
 use crate::rng::Rng;
+use crate::sim::compat::action::Action;
 use crate::sim::compat::setup::Setup;
 use crate::sim::model::fault::Scope;
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::model::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
 use crate::sim::observers::check::Checks;
 use crate::store::slot::SLOTS;
@@ -21,30 +22,30 @@ const FAULT_EVERY_US: u64 = 3 * SECOND_US;
 
 impl Dice {
     /// Something that leaves files which do not hold what was promised.
-    fn data_loss_action(&mut self) -> Option<Action> {
+    fn data_loss_action(&mut self) -> Option<Op> {
         let node = self.node();
         Some(match self.below(7) {
             0 => {
                 let count = 1 + self.below(4) as u32;
-                Action::FlipBits { node, path: None, offset: None, bit: self.below(8) as u8, count }
+                Op::FlipBits { node, path: None, offset: None, bit: self.below(8) as u8, count }
             }
-            1 => Action::Restart { node, conf: None, empty_disk: true },
+            1 => Op::Restart { node, conf: None, version: None, empty_disk: true },
             face => self.at_face(Die::DataLoss, face, &node)?.lasting(self.duration_us()),
         })
     }
 
-    fn action(&mut self, honest: bool) -> Option<Action> {
+    fn action(&mut self, honest: bool) -> Option<Op> {
         let fault = match self.below(100) {
             0..28 => self.throw(Die::Process, 8),
             28..58 => self.throw(Die::Network, 9),
             58..72 => self.throw(Die::Disk, 5),
             72..80 => self.throw(Die::Clock, 4),
-            80..85 => return Some(Action::ResetConnections { link: self.link(), channel: None }),
-            85..88 => return Some(Action::Restart { node: self.node(), conf: None, empty_disk: false }),
-            88..91 => return Some(Action::SyncDisk { node: self.node() }),
-            91..94 => return Some(Action::Heal { scope: Scope::Everything }),
-            94..97 => return Some(Action::Heal { scope: Scope::Network }),
-            _ if honest => return Some(Action::Heal { scope: Scope::Node { node: self.node() } }),
+            80..85 => return Some(Op::ResetConnections { link: self.link(), channel: None }),
+            85..88 => return Some(Op::restart(self.node(), None)),
+            88..91 => return Some(Op::SyncDisk { node: self.node() }),
+            91..94 => return Some(Op::Heal { scope: Scope::Everything }),
+            94..97 => return Some(Op::Heal { scope: Scope::Network }),
+            _ if honest => return Some(Op::Heal { scope: Scope::Node { node: self.node() } }),
             _ => return self.data_loss_action(),
         };
         Some(fault?.lasting(self.duration_us()))
@@ -89,15 +90,14 @@ impl Dice {
         for number in 0..1 + self.below(2) {
             let mut workload = self.workload(alone);
             workload.keys.prefix = format!("w{number}:");
-            let action =
-                Action::StartWorkload { name: format!("load-{number}"), workload: Box::new(workload) };
-            deeds.push(Deed { at_us: begin_us, action });
+            let action = Op::StartWorkload { name: format!("load-{number}"), workload: Box::new(workload) };
+            deeds.push(Deed { at_us: begin_us, action: action.into() });
         }
         let mut at_us = begin_us + self.below(FAULT_EVERY_US);
         while at_us < until_us {
             // Faults come in bursts and leave each other time: some are only seen in company, some only alone.
             for _ in 0..1 + self.below(3) {
-                deeds.extend(self.action(honest).map(|action| Deed { at_us, action }));
+                deeds.extend(self.action(honest).map(|action| Deed { at_us, action: action.into() }));
             }
             at_us += self.below(4 * FAULT_EVERY_US);
         }

@@ -3,9 +3,10 @@
 use crate::cluster::Cluster;
 use crate::node::Node;
 use crate::sentinel::view::{MasterView, Place};
+use crate::sim::compat::action::Action;
 use crate::sim::drivers::scenario::expand;
 use crate::sim::model::fault::Link;
-use crate::sim::model::op::{Action, Channel, Target};
+use crate::sim::model::op::{Channel, Op, Target};
 use crate::sim::processes::named_masters::{self, Belief};
 use crate::sim::world::World;
 use crate::store::slot::SLOTS;
@@ -130,7 +131,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
         .collect::<Vec<_>>()
     {
         if let (Ok(terminal), Ok(lines)) = (world.terminal(Target::Node(node)), expand(world, &lines))
-            && lines.lines().all(|line| world.act(Action::TypeLine { terminal, line: line.into() }).is_ok())
+            && lines.lines().all(|line| world.apply(Op::TypeLine { terminal, line: line.into() }).is_ok())
         {
             *helped.entry(help).or_default() += 1;
         }
@@ -140,7 +141,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
     for (a, b) in world.hosts.net.half_open(Channel::Bus) {
         if let (Some(a), Some(b)) = (name(world, a), name(world, b)) {
             let link = Link::both(&a, &b);
-            if world.act(Action::ResetConnections { link, channel: Some(Channel::Bus) }).is_ok() {
+            if world.apply(Op::ResetConnections { link, channel: Some(Channel::Bus) }).is_ok() {
                 *helped.entry(Help::HalfOpenLink).or_default() += 1;
             }
         }
@@ -150,7 +151,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
         node.is_some_and(|node| node.is_aof_settled() && node.aof_write_error().is_some())
     });
     for node in stuck.map(|process| process.name.clone()).collect::<Vec<_>>() {
-        if world.act(Action::Restart { node, conf: None, empty_disk: false }).is_ok() {
+        if world.apply(Op::restart(node, None)).is_ok() {
             *helped.entry(Help::WriteErrorStays).or_default() += 1;
         }
     }
@@ -161,7 +162,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
     });
     for node in unsaved.map(|process| process.name.clone()).collect::<Vec<_>>() {
         let Ok(terminal) = world.terminal(Target::Node(node)) else { continue };
-        if world.act(Action::TypeLine { terminal, line: "BGSAVE".into() }).is_ok() {
+        if world.apply(Op::TypeLine { terminal, line: "BGSAVE".into() }).is_ok() {
             *helped.entry(Help::SaveErrorStays).or_default() += 1;
         }
     }
@@ -173,7 +174,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
         let Ok(terminal) = world.terminal(Target::Node(name)) else { continue };
         for slot in slots {
             let line = format!("CLUSTER SETSLOT {slot} STABLE");
-            if world.act(Action::TypeLine { terminal, line }).is_ok() {
+            if world.apply(Op::TypeLine { terminal, line }).is_ok() {
                 *helped.entry(Help::ImportingStays).or_default() += 1;
             }
         }

@@ -7,8 +7,9 @@ use super::dice::{Dice, Die, SECOND_US};
 use super::{Case, Deed};
 use crate::node::Node;
 use crate::rng::Rng;
+use crate::sim::compat::action::Action;
 use crate::sim::compat::sentinels::MASTER_NAME;
-use crate::sim::model::op::{Action, NewNode, Target};
+use crate::sim::model::op::{NewNode, Op, Target};
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::named_masters;
 use crate::sim::world::World;
@@ -58,19 +59,19 @@ pub(super) fn add(case: &mut Case, seed: u64, begin_us: u64) {
 
 impl Plot<'_> {
     /// Does something, and waits up to two seconds.
-    fn act(&mut self, action: Action) {
-        self.case.deeds.push(Deed { at_us: self.at_us, action });
+    fn act(&mut self, action: Op) {
+        self.case.deeds.push(Deed { at_us: self.at_us, action: action.into() });
         self.at_us += 1 + self.dice.below(2 * SECOND_US);
     }
 
     fn say(&mut self, node: usize, line: String) {
-        self.act(Action::TypeLine { terminal: node as u32, line });
+        self.act(Op::TypeLine { terminal: node as u32, line });
     }
 
     fn say_to_all(&mut self, line: &str) {
         for terminal in 0..self.dice.names.len() as u32 {
-            let action = Action::TypeLine { terminal, line: line.to_owned() };
-            self.case.deeds.push(Deed { at_us: self.at_us, action });
+            let action = Op::TypeLine { terminal, line: line.to_owned() };
+            self.case.deeds.push(Deed { at_us: self.at_us, action: action.into() });
         }
     }
 
@@ -80,7 +81,7 @@ impl Plot<'_> {
         if known.is_none() {
             self.dice.names.push(node.name.clone());
         }
-        self.act(Action::AddNode { node: Box::new(node) });
+        self.act(Op::AddNode { node: Box::new(node), version: None });
         known.unwrap_or(self.dice.names.len() - 1)
     }
 
@@ -108,7 +109,7 @@ impl Plot<'_> {
 
     /// Removes a server. Some operators forget to tell the others, and some use its name again.
     fn remove_server(&mut self, name: String) {
-        self.act(Action::RemoveNode { node: name.clone() });
+        self.act(Op::RemoveNode { node: name.clone() });
         match (self.dice.chance(70), &self.case.setup.formation) {
             (false, _) => {}
             (true, Some(_)) => self.say_to_all(&format!("{FORGET}$id({name})")),
@@ -122,15 +123,15 @@ impl Plot<'_> {
     fn replace_sentinel(&mut self, old: usize) {
         let old = self.dice.names[old].clone();
         self.add_node(NewNode { name: "S9".into(), like: Some(old.clone()), ..NewNode::default() });
-        self.act(Action::RemoveNode { node: old });
+        self.act(Op::RemoveNode { node: old });
     }
 }
 
 /// Returns true if a careful operator would do this now. Its names are resolved already.
-pub(super) fn is_careful(world: &World, action: &Action) -> bool {
+pub(super) fn is_careful(world: &World, action: &Op) -> bool {
     match action {
-        Action::RemoveNode { node } => world.node_index(node).is_some_and(|node| is_spare(world, node)),
-        Action::TypeLine { line, .. } => {
+        Op::RemoveNode { node } => world.node_index(node).is_some_and(|node| is_spare(world, node)),
+        Op::TypeLine { line, .. } => {
             let is_gone = |id| world.node_of_id(id).is_none_or(|node| world.is_removed(node));
             // A reset during a failover can leave Sentinels with no server in common, so that they never hear of each other again.
             let is_calm = || world.active_faults().is_empty() && trouble(world).is_none();
@@ -181,7 +182,7 @@ pub(super) fn invite_new_nodes(world: &mut World) {
         world
             .actions()
             .iter()
-            .any(|record| matches!(&record.action, Action::AddNode { node } if node.name == name))
+            .any(|record| matches!(&record.action.op(), Op::AddNode { node, .. } if node.name == name))
     };
     let outside = world
         .hosts
@@ -189,7 +190,7 @@ pub(super) fn invite_new_nodes(world: &mut World) {
         .filter(|(node, process)| knows_slots(*node) == Some(false) && is_added(&process.name));
     for name in outside.map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {
         if let Ok(terminal) = world.terminal(Target::Node(name)) {
-            let _ = world.act(Action::TypeLine { terminal, line: line.clone() });
+            let _ = world.apply(Op::TypeLine { terminal, line: line.clone() });
         }
     }
 }

@@ -25,11 +25,12 @@ pub use help::Help;
 pub use with_sentinels::FIRST_SEED as FIRST_SENTINEL_SEED;
 
 use crate::rng::Rng;
+use crate::sim::compat::action::Action;
 use crate::sim::compat::setup::Setup;
 use crate::sim::drivers::scenario::{Scenario, expand};
 use crate::sim::model::fault::Scope;
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::{Action, Target};
+use crate::sim::model::op::{Op, Target};
 use crate::sim::observers::check::linear::Staleness;
 use crate::sim::observers::check::{self, Checks, Rule, Violation};
 use crate::sim::observers::ledger::CauseKind;
@@ -237,8 +238,8 @@ impl Case {
         for deed in self.deeds.iter().filter(|deed| deed.at_us <= self.until_us) {
             run_until(world, deed.at_us);
             // A drawn deed may make no sense at its instant: who is dead cannot be killed.
-            if let Some(action) = self.numbered(world, &mut terminals, &deed.action) {
-                let _ = world.act(action);
+            if let Some(action) = self.numbered(world, &mut terminals, &deed.action.op()) {
+                let _ = world.apply(action);
             }
         }
         run_until(world, self.until_us);
@@ -249,18 +250,18 @@ impl Case {
         &self,
         world: &mut World,
         terminals: &mut BTreeMap<(u32, u16), u32>,
-        action: &Action,
-    ) -> Option<Action> {
+        action: &Op,
+    ) -> Option<Op> {
         let mut action = action.clone();
         match &mut action {
-            Action::DropMessage { message, .. }
-            | Action::DelayMessage { message, .. }
-            | Action::DuplicateMessage { message } => {
+            Op::DropMessage { message, .. }
+            | Op::DelayMessage { message, .. }
+            | Op::DuplicateMessage { message } => {
                 let in_flight = world.view().in_flight;
                 let place = *message as usize % in_flight.len().max(1);
                 *message = in_flight.get(place)?.id;
             }
-            Action::TypeLine { terminal, line } => {
+            Op::TypeLine { terminal, line } => {
                 *line = expand(world, line).ok()?;
                 let node = world.setup().nodes.get(*terminal as usize)?.name.clone();
                 // A terminal keeps its port, so a node with another one needs another terminal.
@@ -297,14 +298,14 @@ impl Case {
     fn types(&self, word: &str) -> bool {
         self.deeds
             .iter()
-            .any(|deed| matches!(&deed.action, Action::TypeLine { line, .. } if line.contains(word)))
+            .any(|deed| matches!(&deed.action.op(), Op::TypeLine { line, .. } if line.contains(word)))
     }
 
     /// Everything that is wrong ends, and who is down is started.
     fn end_faults(&self, world: &mut World) {
-        let _ = world.act(Action::Heal { scope: Scope::Everything });
+        let _ = world.apply(Op::Heal { scope: Scope::Everything });
         for name in world.workloads() {
-            let _ = world.act(Action::StopWorkload { name });
+            let _ = world.apply(Op::StopWorkload { name });
         }
         if upgrades::SEEDS.contains(&self.setup.seed) {
             upgrades::complete(self, world);
@@ -321,13 +322,13 @@ impl Case {
     /// this sweep asks is what comes after.
     fn sync_all(&self, world: &mut World) {
         for node in &self.setup.nodes {
-            let _ = world.act(Action::SyncDisk { node: node.name.clone() });
+            let _ = world.apply(Op::SyncDisk { node: node.name.clone() });
         }
     }
 
     fn start_all(&self, world: &mut World) {
         for node in world.hosts.present().map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {
-            let _ = world.act(Action::Start { node });
+            let _ = world.apply(Op::Start { node });
         }
     }
 
@@ -377,15 +378,15 @@ impl Case {
 
     /// Clients cannot find a server that has moved. If none was ever served for that, they are started anew, with today's addresses.
     fn restart_stranded_clients(&self, world: &mut World) {
-        let actions = || self.deeds.iter().map(|deed| &deed.action);
+        let actions = || self.deeds.iter().map(|deed| deed.action.op());
         let moved = actions().any(|action| {
-            matches!(action, Action::Readdress { .. } | Action::WriteConf { .. } | Action::RemoveNode { .. })
+            matches!(action, Op::Readdress { .. } | Op::WriteConf { .. } | Op::RemoveNode { .. })
         });
         if !moved || world.workload_totals().run.ok > 0 {
             return;
         }
-        for start in actions().filter(|action| matches!(action, Action::StartWorkload { .. })) {
-            let _ = world.act(start.clone());
+        for start in actions().filter(|action| matches!(action, Op::StartWorkload { .. })) {
+            let _ = world.apply(start);
         }
         world.run_for(SETTLE_US);
     }
@@ -398,7 +399,7 @@ impl Case {
     /// Whether every node promises that what it has answered is on its disk.
     fn always(&self) -> bool {
         let says = |conf: &str, wanted: &str| conf.lines().any(|line| line == wanted);
-        let switches_off = |deed: &Deed| matches!(&deed.action, Action::Restart { conf: Some(conf), .. } if says(conf, "appendonly no"));
+        let switches_off = |deed: &Deed| matches!(&deed.action.op(), Op::Restart { conf: Some(conf), .. } if says(conf, "appendonly no"));
         self.setup
             .data_nodes()
             .all(|node| says(&node.conf, "appendfsync always") && !says(&node.conf, "appendonly no"))

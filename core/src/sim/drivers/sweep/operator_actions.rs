@@ -7,8 +7,10 @@
 use super::dice::{Dice, Die, SECOND_US};
 use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::model::fault::Fault;
-use crate::sim::model::op::Action;
+use crate::sim::compat::action::Action;
+use crate::sim::compat::fault::Fault;
+use crate::sim::model::fault::FaultKind;
+use crate::sim::model::op::Op;
 use vitrine_collections::OrderBy;
 
 /// What the seed of the second generator differs by.
@@ -66,7 +68,7 @@ pub(super) fn add(case: &mut Case, seed: u64, always: bool) {
     let loses_power = case
         .deeds
         .iter()
-        .any(|deed| matches!(deed.action, Action::Fault { fault: Fault::PowerLoss { .. }, .. }));
+        .any(|deed| matches!(deed.action.op(), Op::Fault { fault: FaultKind::PowerLoss { .. }, .. }));
     let kinds: Vec<u64> = (0..6).filter(|_| dice.chance(50)).collect();
     for _ in 0..3 + dice.below(2 + long_us / (8 * SECOND_US)) {
         let at_us = begin_us + dice.below(long_us);
@@ -76,7 +78,7 @@ pub(super) fn add(case: &mut Case, seed: u64, always: bool) {
         let action = match dice.one_of(&kinds) {
             0 | 1 => {
                 let terminal = dice.below(case.setup.nodes.len() as u64) as u32;
-                Action::TypeLine { terminal, line: dice.one_of(&LINES).to_string() }
+                Op::TypeLine { terminal, line: dice.one_of(&LINES).to_string() }
             }
             2 => restart(&mut dice, case),
             3 => message(&mut dice),
@@ -88,7 +90,7 @@ pub(super) fn add(case: &mut Case, seed: u64, always: bool) {
                 fault.lasting(dice.duration_us())
             }
         };
-        case.deeds.push(Deed { at_us, action });
+        case.deeds.push(Deed { at_us, action: action.into() });
     }
     // Those of one instant stay in the order in which they were drawn.
     case.deeds.order_by_key(|deed| deed.at_us);
@@ -97,7 +99,8 @@ pub(super) fn add(case: &mut Case, seed: u64, always: bool) {
 fn subscribe(dice: &mut Dice, case: &mut Case) {
     let (subscribers, shard_channels) = (1 + dice.below(6) as u32, dice.chance(50));
     for deed in &mut case.deeds {
-        if let Action::StartWorkload { workload, .. } = &mut deed.action {
+        deed.action.edit(|op| {
+            let Op::StartWorkload { workload, .. } = op else { return };
             (workload.subscribers, workload.shard_channels, workload.channels) =
                 (subscribers, shard_channels, 4);
             if shard_channels {
@@ -105,24 +108,24 @@ fn subscribe(dice: &mut Dice, case: &mut Case) {
             } else {
                 workload.mix.publish = 1;
             }
-        }
+        });
     }
 }
 
-fn restart(dice: &mut Dice, case: &Case) -> Action {
+fn restart(dice: &mut Dice, case: &Case) -> Op {
     let at = dice.below(case.setup.nodes.len() as u64) as usize;
     let node = &case.setup.nodes[at];
     let conf = format!("{}{}", node.conf, dice.one_of(&CONF));
-    Action::Restart { node: node.name.clone(), conf: Some(conf), empty_disk: false }
+    Op::restart(node.name.clone(), Some(conf))
 }
 
 /// Something happens to one message: to which of those in flight, [`Deed`] says.
-fn message(dice: &mut Dice) -> Action {
+fn message(dice: &mut Dice) -> Op {
     let message = dice.below(16);
     match dice.below(4) {
-        0 => Action::DropMessage { message, reset: false },
-        1 => Action::DropMessage { message, reset: true },
-        2 => Action::DuplicateMessage { message },
-        _ => Action::DelayMessage { message, by_us: 1 + dice.below(5 * SECOND_US) },
+        0 => Op::DropMessage { message, reset: false },
+        1 => Op::DropMessage { message, reset: true },
+        2 => Op::DuplicateMessage { message },
+        _ => Op::DelayMessage { message, by_us: 1 + dice.below(5 * SECOND_US) },
     }
 }

@@ -1,7 +1,8 @@
 //! Making a case that fails small: what is left is what it needs to fail.
 
 use super::{Case, Complaint, Deed, Verdict};
-use crate::sim::model::op::Action;
+use crate::sim::compat::action::Action;
+use crate::sim::model::op::Op;
 use crate::sim::model::workload::Pace;
 
 /// What shrinking came to.
@@ -87,7 +88,7 @@ impl Shrinker {
                 last.slots.1 = gone.slots.1;
             }
             case.setup.nodes.retain(|node| !gone.nodes.contains(&node.name));
-            case.deeds.retain(|deed| !gone.nodes.iter().any(|name| names(&deed.action, name)));
+            case.deeds.retain(|deed| !gone.nodes.iter().any(|name| names(&deed.action.op(), name)));
             if !self.keep_if_failing(case) {
                 return;
             }
@@ -99,9 +100,7 @@ impl Shrinker {
         for at in 0..self.best.deeds.len() {
             while self.has_time() {
                 let mut case = self.best.clone();
-                let Some(Deed { action: Action::StartWorkload { workload, .. }, .. }) =
-                    case.deeds.get_mut(at)
-                else {
+                let Op::StartWorkload { name, mut workload } = case.deeds[at].action.op() else {
                     break;
                 };
                 workload.clients = workload.clients.div_ceil(2);
@@ -110,6 +109,7 @@ impl Shrinker {
                     Pace::Open { per_second } => Pace::Open { per_second: per_second.div_ceil(2) },
                     Pace::Closed { think_us } => Pace::Closed { think_us: think_us.saturating_mul(2) },
                 };
+                case.deeds[at].action = Op::StartWorkload { name, workload }.into();
                 if !self.keep_if_failing(case) {
                     break;
                 }
@@ -119,19 +119,19 @@ impl Shrinker {
 }
 
 /// Whether an action names a node.
-fn names(action: &Action, name: &str) -> bool {
+fn names(action: &Op, name: &str) -> bool {
     let link = |link: &crate::sim::model::fault::Link| link.a == name || link.b == name;
     match action {
-        Action::Fault { fault, .. } => {
+        Op::Fault { fault, .. } => {
             fault.link().is_some_and(link) || fault.node().is_some_and(|node| node == name)
         }
-        Action::ResetConnections { link: at, .. } => link(at),
-        Action::Start { node }
-        | Action::Resume { node }
-        | Action::Restart { node, .. }
-        | Action::SyncDisk { node }
-        | Action::RemoveNode { node }
-        | Action::FlipBits { node, .. } => node == name,
+        Op::ResetConnections { link: at, .. } => link(at),
+        Op::Start { node }
+        | Op::Resume { node }
+        | Op::Restart { node, .. }
+        | Op::SyncDisk { node }
+        | Op::RemoveNode { node }
+        | Op::FlipBits { node, .. } => node == name,
         _ => false,
     }
 }

@@ -6,7 +6,8 @@
 use super::dice::{Dice, SECOND_US};
 use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::model::op::Action;
+use crate::sim::compat::action::Action;
+use crate::sim::model::op::Op;
 use crate::sim::world::World;
 use crate::version::Version::{self, Redis8, Redis70, Redis72, Valkey9};
 use std::ops::Range;
@@ -51,9 +52,11 @@ fn mix(case: &mut Case, dice: &mut Dice, usual: Version) {
         node.set_version(version);
     }
     for deed in case.deeds.iter_mut().filter(|_| !shards.is_empty()) {
-        if let Action::Restart { conf: Some(conf), .. } = &mut deed.action {
-            conf.push_str(STAY);
-        }
+        deed.action.edit(|op| {
+            if let Op::Restart { conf: Some(conf), .. } = op {
+                conf.push_str(STAY);
+            }
+        });
     }
 }
 
@@ -64,15 +67,15 @@ fn upgrade(case: &mut Case, dice: &mut Dice, new: Version, begin_us: u64) {
     for (step, node) in (0..).zip(case.setup.nodes.iter().rev()) {
         let mut at_us = begin_us + step * step_us + dice.below(step_us);
         if let Some(action) = handover(case, &node.name).filter(|_| hands_over) {
-            case.deeds.push(Deed { at_us, action });
+            case.deeds.push(Deed { at_us, action: action.into() });
             at_us += dice.below(step_us.min(3 * SECOND_US));
         }
-        case.deeds.push(Deed { at_us, action: Action::restart_as(&node.name, new) });
+        case.deeds.push(Deed { at_us, action: Op::restart_as(&node.name, new).into() });
     }
 }
 
 /// The command that makes another node the master, if this one is a master in the setup.
-fn handover(case: &Case, name: &str) -> Option<Action> {
+fn handover(case: &Case, name: &str) -> Option<Op> {
     let setup = &case.setup;
     let (other, line) = match &setup.formation {
         Some(formation) => {
@@ -85,7 +88,7 @@ fn handover(case: &Case, name: &str) -> Option<Action> {
         ),
     };
     let terminal = setup.nodes.iter().position(|node| node.name == *other)? as u32;
-    Some(Action::TypeLine { terminal, line })
+    Some(Op::TypeLine { terminal, line })
 }
 
 /// Upgrades the nodes that a rolling upgrade has not reached, as in a case that was shrunk.
@@ -93,6 +96,6 @@ pub(super) fn complete(case: &Case, world: &mut World) {
     let Some(new) = case.deeds.iter().find_map(|deed| deed.action.version()) else { return };
     let old = world.hosts.present().filter(|(_, process)| process.installed != Some(new));
     for name in old.map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {
-        let _ = world.act(Action::restart_as(&name, new));
+        let _ = world.apply(Op::restart_as(&name, new));
     }
 }

@@ -4,10 +4,12 @@ use super::dice::{Dice, SECOND_US};
 use super::{Case, Deed, draw};
 use crate::config::SENTINEL_PORT;
 use crate::rng::Rng;
+use crate::sim::compat::action::Action;
+use crate::sim::compat::fault::Fault;
 use crate::sim::compat::sentinels::{MASTER_NAME, Monitor, default_ip};
 use crate::sim::compat::setup::Setup;
-use crate::sim::model::fault::{Fault, Link};
-use crate::sim::model::op::Action;
+use crate::sim::model::fault::{FaultKind, Link};
+use crate::sim::model::op::Op;
 
 /// The seeds from this one on draw such cases. From 30,000,000 to 50,000,000 only the odd ones do.
 pub const FIRST_SEED: u64 = 20_000_000;
@@ -29,7 +31,7 @@ pub(super) fn draw(seed: u64, minutes: u64) -> Case {
         let at_us = BEGIN_US + SECOND_US + dice.below(until_us - BEGIN_US - SECOND_US);
         let actions =
             if dice.chance(60) { fail_server(&mut dice, servers) } else { by_hand(&mut dice, &setup, at_us) };
-        deeds.extend(actions.into_iter().map(|action| Deed { at_us, action }));
+        deeds.extend(actions.into_iter().map(|action| Deed { at_us, action: action.into() }));
     }
     // A failover that comes to nothing is tried again after twice its time-out, as a cluster's election is after four node timeouts.
     let node_timeout_ms = u64::from(monitor.failover_timeout_ms + monitor.down_after_ms);
@@ -82,28 +84,28 @@ fn add_sentinels(dice: &mut Dice, setup: &mut Setup) -> Monitor {
 }
 
 /// A server fails, most often the first master. The faults of all cases seldom hit the one node whose failure the Sentinels are there for.
-fn fail_server(dice: &mut Dice, servers: usize) -> Vec<Action> {
+fn fail_server(dice: &mut Dice, servers: usize) -> Vec<Op> {
     let at = if dice.chance(50) { 0 } else { dice.below(servers as u64) as usize };
     let (node, for_us) = (dice.names[at].clone(), dice.below(25 * SECOND_US));
     let faults = match dice.below(4) {
-        0 => vec![Fault::Kill { node }],
-        1 => vec![Fault::Pause { node }],
+        0 => vec![FaultKind::Kill { node }],
+        1 => vec![FaultKind::Pause { node }],
         // Its clients still reach it, and with some luck a few Sentinels and replicas.
         _ => {
             let others: Vec<String> =
                 dice.names.clone().into_iter().filter(|other| *other != node && dice.chance(85)).collect();
-            others.iter().map(|other| Fault::Cut { link: Link::both(&node, other) }).collect()
+            others.iter().map(|other| FaultKind::Cut { link: Link::both(&node, other) }).collect()
         }
     };
     faults.into_iter().map(|fault| fault.lasting(for_us)).collect()
 }
 
 /// What operators and schedulers do to Sentinels, and behind their backs.
-fn by_hand(dice: &mut Dice, setup: &Setup, at_us: u64) -> Vec<Action> {
+fn by_hand(dice: &mut Dice, setup: &Setup, at_us: u64) -> Vec<Op> {
     let servers = setup.data_nodes().count();
     let sentinel = servers + dice.below((dice.names.len() - servers) as u64) as usize;
     let node = dice.names[sentinel].clone();
-    let say = |node: usize, line: String| vec![Action::TypeLine { terminal: node as u32, line }];
+    let say = |node: usize, line: String| vec![Op::TypeLine { terminal: node as u32, line }];
     match dice.below(8) {
         0..3 => say(sentinel, format!("SENTINEL FAILOVER {MASTER_NAME}")),
         3 => say(sentinel, format!("SENTINEL RESET {MASTER_NAME}")),
@@ -114,14 +116,14 @@ fn by_hand(dice: &mut Dice, setup: &Setup, at_us: u64) -> Vec<Action> {
         ),
         // A container gets its first file again at every start.
         6 => {
-            vec![Action::Restart { node, conf: Some(setup.nodes[sentinel].conf.clone()), empty_disk: false }]
+            vec![Op::restart(node, Some(setup.nodes[sentinel].conf.clone()))]
         }
         _ => {
             let ip = format!("10.244.{}.{}", sentinel, 1 + at_us % 250);
             vec![
-                Fault::Kill { node: node.clone() }.now(),
-                Action::Readdress { node: node.clone(), ip },
-                Action::Start { node },
+                FaultKind::Kill { node: node.clone() }.now(),
+                Op::Readdress { node: node.clone(), ip },
+                Op::Start { node },
             ]
         }
     }

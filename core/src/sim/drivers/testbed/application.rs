@@ -2,8 +2,9 @@
 
 use super::{Socket, Testbed};
 use crate::sim::clients::app::external::DECLARATION;
+use crate::sim::compat::action::Action;
 use crate::sim::drivers::scenario::Command;
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::observers::calls::{Call, Ending};
 
 /// The name of the application's host.
@@ -25,8 +26,8 @@ impl Testbed {
     /// Returns `None` if the test has given its name to something else.
     fn application(&mut self) -> Option<u32> {
         if self.application.is_none() {
-            let client = self.world.act(Action::AddClient { name: APP.into() }).ok()??;
-            self.world.act(Action::Send { client, bytes: DECLARATION.into() }).ok()?;
+            let client = self.world.apply(Op::AddClient { name: APP.into() }).ok()??;
+            self.world.apply(Op::Send { client, bytes: DECLARATION.into() }).ok()?;
             self.application = Some(client);
         }
         self.application
@@ -35,13 +36,11 @@ impl Testbed {
     /// Creates the application if a line names it, so that a fault can start before the first connection.
     pub(super) fn prepare_application(&mut self, line: &str, command: &Command) {
         let names_it = line.split_whitespace().any(|word| word.eq_ignore_ascii_case(APP));
-        let takes_name = matches!(
-            command,
-            Command::Say { .. }
-                | Command::Act(
-                    Action::AddClient { .. } | Action::StartWorkload { .. } | Action::StartApp { .. }
-                )
-        );
+        let takes_name = matches!(command, Command::Say { .. })
+            || matches!(
+                command.op(),
+                Some(Op::AddClient { .. } | Op::StartWorkload { .. } | Op::StartApp { .. })
+            );
         if names_it && !takes_name {
             self.application();
         }
@@ -91,7 +90,7 @@ impl Testbed {
     pub fn report_calls(&mut self, lines: &str) {
         if let Some(client) = self.application() {
             // A `send` to an existing client cannot be refused.
-            let _ = self.world.act(Action::Send { client, bytes: lines.into() });
+            let _ = self.world.apply(Op::Send { client, bytes: lines.into() });
             self.limit_record();
         }
     }

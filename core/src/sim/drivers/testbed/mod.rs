@@ -32,9 +32,10 @@ pub use servers::Servers;
 pub use task::Task;
 
 use crate::host::NetError;
+use crate::sim::compat::action::Action;
 use crate::sim::drivers::scenario::{Console, STEPS_MAX, Scenario, TEXT_LEN_MAX, owner_of};
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::processes::process::Process;
 use crate::sim::world::World;
 use application::Owner;
@@ -240,14 +241,14 @@ impl Testbed {
             Some(at) => self.free.remove(at).1,
             None => {
                 self.made += 1;
-                let made = self.world.act(Action::AddClient { name: format!("client-{}", self.made) })?;
+                let made = self.world.apply(Op::AddClient { name: format!("client-{}", self.made) })?;
                 let socket = Socket(made.ok_or("no client was created")?);
                 self.assign(socket, owner);
                 socket
             }
         };
         self.world.keep_bytes(socket.0);
-        if let Err(why) = self.world.act(Action::Connect { client: socket.0, node: server.to_owned() }) {
+        if let Err(why) = self.world.apply(Op::Connect { client: socket.0, node: server.to_owned() }) {
             self.free.push((owner, socket));
             return Err(why);
         }
@@ -258,7 +259,7 @@ impl Testbed {
     /// Sends bytes. They arrive when time passes.
     pub fn send(&mut self, socket: Socket, bytes: &[u8]) {
         // A socket that its server has closed takes no more; who reads from it hears of that.
-        let _ = self.world.act(Action::Send { client: socket.0, bytes: bytes.to_vec() });
+        let _ = self.world.apply(Op::Send { client: socket.0, bytes: bytes.to_vec() });
         self.note_send(socket, bytes);
         self.limit_record();
     }
@@ -318,7 +319,7 @@ impl Testbed {
     /// Closes a connection.
     pub fn close(&mut self, socket: Socket) {
         let Some(traffic) = self.open.remove(&socket) else { return };
-        let _ = self.world.act(Action::Disconnect { client: socket.0 });
+        let _ = self.world.apply(Op::Disconnect { client: socket.0 });
         self.world.take_bytes(socket.0);
         self.free.push((traffic.owner, socket));
         self.limit_record();

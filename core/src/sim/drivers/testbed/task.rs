@@ -10,6 +10,7 @@ use crate::sim::drivers::scenario::{
     Command, Expect, PREFIX, Scenario, Script, TIME_US_MAX, TimeCommand, TimedCommand, When, parse_line,
     with_exact_names,
 };
+use crate::sim::model::op::Op;
 use crate::sim::world::StepKind;
 
 /// How long a condition is waited for where no time is given, in virtual microseconds.
@@ -224,7 +225,7 @@ impl Testbed {
         if let Some(help) = command.help_text() {
             return Ok(Stage::Over(Ok(help)));
         }
-        if let Command::Act(crate::sim::model::op::Action::AddNode { .. }) = command {
+        if let Some(Op::AddNode { .. }) = command.op() {
             return Err("a test's servers get their ports at startup, so none can be added later".into());
         }
         if let Command::Time(TimeCommand::RunFor { us: us @ 1000..TIME_US_MAX }) = command {

@@ -6,7 +6,8 @@
 //! this future has not is left out. Numbers of messages mean nothing in another future.
 
 use super::Timeline;
-use crate::sim::model::op::{Action, ActionRecord};
+use crate::sim::compat::action::{Action, ActionRecord};
+use crate::sim::model::op::Op;
 use std::collections::VecDeque;
 
 /// How long before the fault the run is left, in virtual microseconds: a command that changes a setting has arrived by then.
@@ -59,25 +60,25 @@ impl Again {
                 return false;
             }
             match self.rest.pop_front() {
-                Some(record) => self.once_more(time, record.action),
+                Some(record) => self.once_more(time, record.action.into()),
                 None => return true,
             }
         }
         false
     }
 
-    fn once_more(&mut self, time: &mut Timeline, action: Action) {
+    fn once_more(&mut self, time: &mut Timeline, action: Op) {
         let before = time.world().clients.all.len() as u32;
-        let makes_fault = matches!(action, Action::Fault { .. });
+        let makes_fault = matches!(action, Op::Fault { .. });
         let makes_client = match &action {
-            Action::OpenTerminal { .. } | Action::AddClient { .. } => true,
+            Op::OpenTerminal { .. } | Op::AddClient { .. } => true,
             // One that has ended begins again under the number that it has.
-            Action::StartWorkload { name, .. } => time.world().clients.workload_number(name).is_none(),
-            Action::StartApp { name, .. } => time.world().app_number(name).is_none(),
-            Action::MoveSlots { .. } => !std::mem::replace(&mut self.had_mover, true),
+            Op::StartWorkload { name, .. } => time.world().clients.workload_number(name).is_none(),
+            Op::StartApp { name, .. } => time.world().app_number(name).is_none(),
+            Op::MoveSlots { .. } => !std::mem::replace(&mut self.had_mover, true),
             _ => false,
         };
-        let made = self.translated(action).and_then(|action| time.act(action).ok());
+        let made = self.translated(action).and_then(|action| time.act(action.into()).ok());
         self.left_out += usize::from(made.is_none());
         let made = made.flatten();
         if makes_fault {
@@ -88,16 +89,15 @@ impl Again {
     }
 
     /// The action with the numbers that hold here; `None` if it is about something that is not here.
-    fn translated(&self, mut action: Action) -> Option<Action> {
-        use Action as A;
+    fn translated(&self, mut action: Op) -> Option<Op> {
         match &mut action {
-            A::TypeLine { terminal: client, .. }
-            | A::Interrupt { terminal: client }
-            | A::Connect { client, .. }
-            | A::Send { client, .. }
-            | A::Disconnect { client } => *client = self.clients.now(*client)?,
-            A::EndFault { fault } => *fault = self.faults.now(*fault)?,
-            A::DropMessage { .. } | A::DelayMessage { .. } | A::DuplicateMessage { .. } => return None,
+            Op::TypeLine { terminal: client, .. }
+            | Op::Interrupt { terminal: client }
+            | Op::Connect { client, .. }
+            | Op::Send { client, .. }
+            | Op::Disconnect { client } => *client = self.clients.now(*client)?,
+            Op::EndFault { fault } => *fault = self.faults.now(*fault)?,
+            Op::DropMessage { .. } | Op::DelayMessage { .. } | Op::DuplicateMessage { .. } => return None,
             _ => {}
         }
         Some(action)
@@ -114,7 +114,7 @@ impl Timeline {
         let now_us = self.here().at_us;
         let actions = self.branches[&self.current].actions.clone();
         let mut faults =
-            actions.iter().filter(|r| matches!(r.action, Action::Fault { .. }) && r.at_us <= now_us);
+            actions.iter().filter(|r| matches!(r.action.op(), Op::Fault { .. }) && r.at_us <= now_us);
         let fault_us = faults
             .next_back()
             .map(|r| r.at_us)
@@ -140,7 +140,7 @@ impl Timeline {
         self.go_to_step(events + start as u64)?;
         let mut again = self.rest_of_run();
         if let Some(first) = again.rest.front_mut() {
-            first.action = Action::StartApp { name: name.into(), code: code.into(), sent: String::new() };
+            first.action = Op::StartApp { name: name.into(), code: code.into(), sent: String::new() }.into();
         }
         self.branch_off()?;
         Ok(again)

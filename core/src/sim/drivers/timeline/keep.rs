@@ -12,7 +12,7 @@
 
 use super::pack::{Packed, deflate_files, files_len, share_streams};
 use super::{BranchId, Place, Stop, Timeline};
-use crate::sim::model::op::ActionRecord;
+use crate::sim::compat::action::ActionRecord;
 use crate::sim::support::chunks::Chunks;
 use crate::sim::world::World;
 use crate::store::Db;

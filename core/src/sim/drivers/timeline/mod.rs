@@ -19,10 +19,12 @@ pub mod seek;
 pub mod summary;
 
 use crate::sim::clients::terminal::TermLine;
+use crate::sim::compat::action::{Action, ActionRecord};
 use crate::sim::compat::setup::Setup;
+use crate::sim::drivers::scenario::Host as _;
 use crate::sim::machines::disk::DurableChange;
 use crate::sim::machines::trace::TraceFilter;
-use crate::sim::model::op::{Action, ActionRecord, Target};
+use crate::sim::model::op::{Op, Target};
 use crate::sim::support::chunks::Chunks;
 use crate::sim::world::{Progress, Step, World};
 pub use again::Again;
@@ -235,7 +237,7 @@ impl Timeline {
     /// # Errors
     /// Why it cannot be done, as [`World::act`] says; or there are too many branches.
     pub fn act(&mut self, action: Action) -> Result<Option<u32>, String> {
-        self.world.check_action(&action)?;
+        self.world.can(&action)?;
         self.branch_off()?;
         let made = self.world.act(action)?;
         self.arrived();
@@ -255,7 +257,7 @@ impl Timeline {
     /// # Errors
     /// If there is no such node.
     pub fn terminal(&mut self, target: Target) -> Result<u32, String> {
-        let made = self.act(Action::OpenTerminal { target })?;
+        let made = self.apply(Op::OpenTerminal { target })?;
         made.ok_or_else(|| "no terminal was created".to_string())
     }
 
@@ -264,7 +266,7 @@ impl Timeline {
     /// # Errors
     /// If there is no such terminal, or the line is too long.
     pub fn type_line(&mut self, terminal: u32, line: &str) -> Result<(), String> {
-        self.act(Action::TypeLine { terminal, line: line.to_string() }).map(|_| ())
+        self.apply(Op::TypeLine { terminal, line: line.to_string() }).map(|_| ())
     }
 
     /// Lets exactly one thing happen: the next event, or in the past an action that was done then. `None` if nothing will.

@@ -2,8 +2,9 @@
 
 use super::{BranchId, Place, Timeline};
 use crate::event::{Event, Opinion};
+use crate::sim::compat::action::Action;
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::processes::tape::{TapeChange, TapeKind};
 use serde::Serialize;
 
@@ -164,14 +165,14 @@ impl Timeline {
             }
             TapeKind::Action { action } => {
                 if matches!(
-                    action,
-                    Action::TypeLine { .. }
-                        | Action::Interrupt { .. }
-                        | Action::OpenTerminal { .. }
-                        | Action::AddClient { .. }
-                        | Action::Connect { .. }
-                        | Action::Send { .. }
-                        | Action::Disconnect { .. }
+                    action.op(),
+                    Op::TypeLine { .. }
+                        | Op::Interrupt { .. }
+                        | Op::OpenTerminal { .. }
+                        | Op::AddClient { .. }
+                        | Op::Connect { .. }
+                        | Op::Send { .. }
+                        | Op::Disconnect { .. }
                 ) {
                     return None;
                 }

@@ -9,9 +9,11 @@ use super::sentinel::{Sentinels, tells_failover};
 use super::{ALSO_MAX, BusKind, TraceKind};
 use crate::event::{Event, Opinion, SentinelEvent};
 use crate::host::resolver::TIMEOUT_US;
-use crate::sim::model::fault::{DnsTrouble, Fault, Scope};
+use crate::sim::compat::action::Action;
+use crate::sim::compat::fault::Fault;
+use crate::sim::model::fault::{DnsTrouble, FaultKind, Scope};
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::{Action, Channel};
+use crate::sim::model::op::{Channel, Op};
 use crate::sim::processes::lookup::name_in_record;
 use crate::sim::processes::supervisor::is_failed_check;
 use smallvec::SmallVec;
@@ -131,7 +133,7 @@ pub(crate) struct Seen {
     voted: OrdMap<(u32, u32), u64>,
     epochs: OrdMap<u64, u64>,
     /// Faults with the records of their beginning. Those that are over stay for a while: what they did goes on.
-    faults: Vec<(u64, Box<Action>)>,
+    faults: Vec<(u64, FaultKind)>,
     names: Vec<String>,
     /// The instant of the last record.
     now_us: u64,
@@ -216,8 +218,7 @@ impl Seen {
         else {
             return why;
         };
-        for (id, action) in self.faults.iter().rev() {
-            let Action::Fault { fault, .. } = &**action else { continue };
+        for (id, fault) in self.faults.iter().rev() {
             if fault.silences(here, there) {
                 why.push(*id);
             }
@@ -234,19 +235,15 @@ impl Seen {
     /// The record of the DNS fault that makes a node's lookup of a name hang.
     fn hang_of(&self, node: u32, name: &str) -> Option<u64> {
         let host = self.names.get(node as usize)?;
-        let hangs = |fault: &Fault| {
+        let hangs = |fault: &FaultKind| {
             fault.as_dns().is_some_and(|dns| dns.trouble == DnsTrouble::Hang && dns.affects(host, name))
         };
-        let mut faults = self.faults.iter();
-        faults
-            .rfind(|(_, action)| matches!(&**action, Action::Fault { fault, .. } if hangs(fault)))
-            .map(|it| it.0)
+        self.faults.iter().rfind(|(_, fault)| hangs(fault)).map(|it| it.0)
     }
 
     /// A fault was ended by hand.
-    pub fn fault_ended(&mut self, ended: &Fault) {
-        let is = |a: &Action| matches!(a, Action::Fault { fault, .. } if fault == ended);
-        if let Some(first) = self.faults.iter().position(|(_, a)| is(a)) {
+    pub fn fault_ended(&mut self, ended: &FaultKind) {
+        if let Some(first) = self.faults.iter().position(|(_, fault)| fault == ended) {
             self.faults.remove(first);
         }
     }
@@ -292,11 +289,8 @@ impl Seen {
             }
             TraceKind::DiskDone { node, error: Some(_), .. } => {
                 let name = self.names.get(*node as usize);
-                let of_disk = |action: &Action| match action {
-                    Action::Fault { fault, .. } => {
-                        name.is_some_and(|name| fault.scope() == Scope::Disk { node: name.clone() })
-                    }
-                    _ => false,
+                let of_disk = |fault: &FaultKind| {
+                    name.is_some_and(|name| fault.scope() == Scope::Disk { node: name.clone() })
                 };
                 because.and_all(self.faults.iter().rev().filter(|(_, a)| of_disk(a)).map(|f| f.0).take(1));
             }
@@ -516,18 +510,18 @@ impl Seen {
                     self.sentinels.process_ended(*node);
                 }
             }
-            TraceKind::Action { action } => {
-                if matches!(**action, Action::Fault { .. }) {
+            TraceKind::Action { action } => match action.op() {
+                Op::Fault { fault, .. } => {
                     if self.faults.len() == FAULTS_MAX {
                         self.faults.remove(0);
                     }
-                    self.faults.push((id, action.clone()));
-                } else if let Action::Heal { scope } = &**action {
-                    self.faults
-                        .retain(|(_, a)| !matches!(&**a, Action::Fault { fault, .. } if scope.covers(fault)));
+                    self.faults.push((id, fault));
                 }
-            }
-            TraceKind::FaultOver { fault, .. } => self.fault_ended(fault),
+                Op::Heal { scope } => self.faults.retain(|(_, fault)| !scope.contains(&fault.scope())),
+                Op::HealDns => self.faults.retain(|(_, fault)| fault.as_dns().is_none()),
+                _ => {}
+            },
+            TraceKind::FaultOver { fault, .. } => self.fault_ended(&fault.kind()),
             TraceKind::Command { text, .. } => self.sentinels.typed(text),
             TraceKind::Node { node, event: Event::Sentinel(event) } => {
                 self.learn_from_sentinel(id, *node, event)

@@ -21,10 +21,12 @@ pub(crate) mod sentinel;
 
 use crate::event::Event;
 use crate::host::{DiskError, LogLevel, NetError};
+use crate::sim::compat::action::Action;
+use crate::sim::compat::fault::Fault;
 use crate::sim::machines::net::renumbered;
-use crate::sim::model::fault::Fault;
+use crate::sim::model::fault::FaultKind;
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::{Action, Channel};
+use crate::sim::model::op::Channel;
 use crate::sim::support::chunks::Chunks;
 use cause::Seen;
 pub use filter::{TraceClass, TraceFilter};
@@ -348,7 +350,7 @@ impl Trace {
     }
 
     /// A fault is ended by hand.
-    pub(crate) fn fault_ended(&mut self, fault: &Fault) {
+    pub(crate) fn fault_ended(&mut self, fault: &FaultKind) {
         if let Some(seen) = &mut self.seen {
             Rc::make_mut(seen).fault_ended(fault);
         }

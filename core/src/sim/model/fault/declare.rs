@@ -13,6 +13,8 @@ pub(crate) enum Place<N, L> {
     Disk(N),
     /// A link.
     Link(L),
+    /// The lookups of a name on a host.
+    Resolver { host: N, name: N },
     /// Several hosts.
     Network,
 }
@@ -25,7 +27,7 @@ pub(crate) struct Declared {
     pub drawn: &'static [Drawn],
 }
 
-/// Declares all faults: the type [`Fault`](super::Fault), the table `DECLARED`, and what either gives. For each kind, in this order:
+/// Declares all faults: the type [`FaultKind`](super::FaultKind), the table `DECLARED`, and what either gives. For each kind, in this order:
 ///
 /// - `at`: what it is about, a [`Place`];
 /// - `says`: what it is, in words;
@@ -35,14 +37,11 @@ pub(crate) struct Declared {
 /// - `tool` (if it is not the first): which of that row's tools has its icon;
 /// - `rows`: its grammar, help and example, with what palettes and menus show;
 /// - `drawn`: how the sweep draws it.
-///
-/// A new entry has `#[cfg(feature = "unstable")]` after its doc comment, because released programs match the enum exhaustively.
-/// [DNS faults](super::dns) borrow the variants of link faults, and have their own words, effect and rows.
 macro_rules! faults {
     ($(
         $(#[doc = $about:literal])*
         $(#[cfg($cfg:meta)])?
-        $kind:ident { $( $(#[$attr:meta])* $field:ident: $type:ty ),* } => {
+        $kind:ident { $( $field:ident: $type:ty ),* } => {
             at: $at:expr,
             says: $says:expr,
             $(valid: $valid:expr,)?
@@ -54,12 +53,11 @@ macro_rules! faults {
         }
     )*) => {
         /// Something that is wrong with a world for a while. Nodes and hosts are named.
-        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-        #[serde(tag = "kind", rename_all = "kebab-case")]
+        #[derive(Clone, Debug, PartialEq, Eq)]
         #[allow(missing_docs)] // the fields are named for what they are; each variant has its sentence
-        #[cfg_attr(feature = "unstable", non_exhaustive)]
-        pub enum Fault {
-            $( $(#[doc = $about])* $(#[cfg($cfg)])? $kind { $( $(#[$attr])* $field: $type ),* }, )*
+        #[non_exhaustive]
+        pub enum FaultKind {
+            $( $(#[doc = $about])* $(#[cfg($cfg)])? $kind { $( $field: $type ),* }, )*
         }
 
         /// All kinds of faults.
@@ -67,40 +65,37 @@ macro_rules! faults {
             &[$( $(#[cfg($cfg)])? Declared { rows: &[$($row),+], drawn: &[$($drawn),*] } ),*];
 
         #[allow(unused_variables)] // not every answer needs every field
-        impl Fault {
+        impl FaultKind {
             pub(crate) fn place(&self) -> Place<&String, &Link> {
-                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $at, )* }
+                match self { $( $(#[cfg($cfg)])? FaultKind::$kind { $($field),* } => $at, )* }
             }
 
             pub(crate) fn place_mut(&mut self) -> Place<&mut String, &mut Link> {
-                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $at, )* }
+                match self { $( $(#[cfg($cfg)])? FaultKind::$kind { $($field),* } => $at, )* }
             }
 
             /// What it is, in words.
             pub fn words(&self) -> String {
-                if let Some(dns) = self.as_dns() { return dns.words(); }
-                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $says.into(), )* }
+                match self { $( $(#[cfg($cfg)])? FaultKind::$kind { $($field),* } => $says.into(), )* }
             }
 
             pub(crate) fn effects(&self) -> Vec<Effect<'_>> {
-                if self.as_dns().is_some() { return vec![Effect::Dns]; }
-                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => vec![$($effect),+], )* }
+                match self { $( $(#[cfg($cfg)])? FaultKind::$kind { $($field),* } => vec![$($effect),+], )* }
             }
 
             /// The row of the table that writes it, by its key, and the arguments.
             pub(crate) fn line(&self) -> (&'static str, Args) {
-                if let Some(dns) = self.as_dns() { return dns.line(); }
-                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $line, )* }
+                match self { $( $(#[cfg($cfg)])? FaultKind::$kind { $($field),* } => $line, )* }
             }
 
             /// Which of that row's tools has its icon.
             pub(crate) fn tool_number(&self) -> usize {
-                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => 0 $(+ $tool)?, )* }
+                match self { $( $(#[cfg($cfg)])? FaultKind::$kind { $($field),* } => 0 $(+ $tool)?, )* }
             }
 
             /// Checks its arguments.
             pub(crate) fn check_arguments(&self) -> Result<(), String> {
-                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => { $( $valid?; )? } )* }
+                match self { $( $(#[cfg($cfg)])? FaultKind::$kind { $($field),* } => { $( $valid?; )? } )* }
                 Ok(())
             }
         }

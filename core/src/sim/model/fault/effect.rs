@@ -4,7 +4,8 @@
 //! whenever a fault begins or ends, each adds its own to what the others say, and so they may overlap in any order.
 
 use super::power::Unsynced;
-use super::{ANY_HOST, Delay, EioOn, Fault, Link, Shape};
+use super::{ANY_HOST, Delay, EioOn, FaultKind, Link, Shape};
+use crate::sim::compat::fault::Fault;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
@@ -134,7 +135,7 @@ impl ClockTrouble {
 }
 
 /// What a fault does by itself.
-impl Fault {
+impl FaultKind {
     pub(crate) fn aspects(&self) -> OrdSet<Aspect> {
         self.effects().iter().map(Effect::aspect).collect()
     }

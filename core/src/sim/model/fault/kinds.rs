@@ -1,12 +1,8 @@
-//! The faults, each declared once: all that Vitrine knows of a kind of fault stands here. The parser, the help, docs/SCENARIO.md, the
-//! page's palette and menus, the list of active faults and the sweep read it. [`faults!`](super::declare) says what the entries are.
-//!
-//! A fault is a value that says what is wrong and where. When it began and when it ends is the world's to keep.
-//!
-//! To add one: write its entry, with `#[cfg(feature = "unstable")]`, and a test of what it does, run `VITRINE_BLESS=1 cargo test --test sim reference` for
-//! docs/SCENARIO.md, and draw an icon in static/index.html if none there fits.
+//! The table of faults. The parser, the help, docs/SCENARIO.md, the page's menus, the npm package and the sweep all read it.
+//! [`faults!`](super::declare) explains an entry, and ARCHITECTURE.md how to add one.
 
 use super::declare::{Declared, Place, faults};
+use super::dns::{DnsFault, DnsTrouble, ON_HOST, TROUBLE, WHICH, dns_fault};
 use super::effect::{Effect, EioRule, Ending, LinkEffect as Rule, on_clock, on_disk, on_link, on_process};
 use super::limits::{self, CPU_FACTOR_MAX, SLOW_FACTOR_MAX};
 use super::power::{KEEPING, Unsynced, keeping, unsynced_words, with_keeping};
@@ -14,14 +10,14 @@ use super::shapes::{SHAPES, Shape, shape};
 use super::words::{delay_words, link_words, percent, span};
 use super::{ANY_HOST, Delay, Direction, EioOn, Link};
 use crate::sim::drivers::scenario::args::Args;
-use crate::sim::drivers::scenario::grammar::{Group as G, row};
+use crate::sim::drivers::scenario::grammar::{Group as G, fault_row as row};
 use crate::sim::drivers::scenario::parts::*;
 use crate::sim::drivers::scenario::tool::{
     Family, Fit, IN_FILE, KEPT, LONGER, ONE_WAY, On, WAY, WORDS, ask, choose, tool,
 };
 use crate::sim::drivers::scenario::{Kind, Part};
 use crate::sim::drivers::sweep::dice::{Die, drawn, drawn_link};
-use Fault as F;
+use FaultKind as F;
 use Part::{Arg, Opt, Word};
 use serde::{Deserialize, Serialize};
 
@@ -34,21 +30,21 @@ faults! {
         line: ("kill", with_node(node)),
         rows: [row(G::Process, "kill", &[NODE, FOR],
             "SIGKILL: the process dies immediately. The kernel still has everything it wrote to files.",
-            "kill A1", |a| fault(a, F::Kill { node: node(a) }))
+            "kill A1", |a| F::Kill { node: node(a) })
             .tools(&[tool("Kill process", "i-kill").fits(Fit::There).key("K").shown()])],
         drawn: [drawn(Die::Process, 0..1, |_, node| F::Kill { node })],
     }
 
     /// The host loses power: memory is gone, and of the page cache all but what `unsynced` keeps. At its end the host has power and
     /// the process is started, unless its supervisor leaves it down.
-    PowerLoss { node: String, #[serde(default)] unsynced: Unsynced } => {
+    PowerLoss { node: String, unsynced: Unsynced } => {
         at: Place::Process(node),
         says: format!("{node} lost power; {}", unsynced_words(*unsynced)),
         does: [Effect::TakesDown(Ending::PowerLoss(*unsynced, None))],
         line: ("crash", with_keeping(with_node(node), *unsynced)),
         rows: [row(G::Process, "crash", &[NODE, Opt(&[Word("keeping"), KEEPING]), FOR],
             "The host loses power: memory is lost, and so is data that was not synced to disk, except what you choose to keep.",
-            "crash A1 for 20s", |a| fault(a, F::PowerLoss { node: node(a), unsynced: keeping(a) }))
+            "crash A1 for 20s", |a| F::PowerLoss { node: node(a), unsynced: keeping(a) })
             .tools(&[
                 tool("Cut power", "i-bolt").fits(Fit::Powered).key("X").shown().asks(&[KEPT]),
                 tool("Cut power (torn write)", "i-torn").family(Family::Disk).fits(Fit::Powered).shown().given(&[("keeping", "torn")])
@@ -63,7 +59,7 @@ faults! {
     }
 
     /// The host loses power, and of what was not synced the device got one file up to byte `end`, and nothing else. At its end
-    /// the host has power, as after [`Fault::PowerLoss`].
+    /// the host has power, as after [`FaultKind::PowerLoss`].
     PowerLossAt { node: String, path: String, end: u64 } => {
         at: Place::Process(node),
         says: format!("{node} lost power; `{path}` reached the disk up to byte {end}"),
@@ -73,7 +69,7 @@ faults! {
         rows: [row(G::Process, "crash", &[NODE, Word("keeping"), Arg("PATH", Kind::Text), Word("up"), Word("to"), Arg("SIZE", Kind::Size), FOR],
             "The host loses power, and this file reaches the disk up to this byte. All other unsynced data is lost.",
             "crash A1 keeping appendonlydir/appendonly.aof.1.incr.aof up to 3410B for 20s",
-            |a| fault(a, F::PowerLossAt { node: node(a), path: a.get_text("PATH"), end: a.get_num("SIZE") })).keyed("crash-at")],
+            |a| F::PowerLossAt { node: node(a), path: a.get_text("PATH"), end: a.get_num("SIZE") }).keyed("crash-at")],
         drawn: [],
     }
 
@@ -85,7 +81,7 @@ faults! {
         line: ("shutdown", with_node(node)),
         rows: [row(G::Process, "shutdown", &[NODE, FOR],
             "SIGTERM: Redis saves what it is configured to save, then exits.",
-            "shutdown A1", |a| fault(a, F::Shutdown { node: node(a) }))
+            "shutdown A1", |a| F::Shutdown { node: node(a) })
             .tools(&[tool("Graceful shutdown", "i-power").fits(Fit::Up).shown()])],
         drawn: [drawn(Die::Process, 1..2, |_, node| F::Shutdown { node })],
     }
@@ -98,7 +94,7 @@ faults! {
         line: ("pause", with_node(node)),
         rows: [row(G::Process, "pause", &[NODE, FOR],
             "SIGSTOP: the process stops, but its host keeps running.",
-            "pause A1 for 8s", |a| fault(a, F::Pause { node: node(a) }))
+            "pause A1 for 8s", |a| F::Pause { node: node(a) })
             .tools(&[tool("Pause process", "i-pause").fits(Fit::Up).key("P").shown()])],
         drawn: [drawn(Die::Process, 2..3, |_, node| F::Pause { node })],
     }
@@ -113,7 +109,7 @@ faults! {
         line: ("slow-cpu", with_node(node).num("FACTOR", *factor)),
         rows: [row(G::Process, "slow-cpu", &[NODE, TIMES, FOR],
             "The process gets a CPU that is this many times slower.",
-            "slow-cpu A1 10x for 30s", |a| fault(a, F::SlowCpu { node: node(a), factor: a.get_num("FACTOR") }))
+            "slow-cpu A1 10x for 30s", |a| F::SlowCpu { node: node(a), factor: a.get_num("FACTOR") })
             .tools(&[tool("Slow CPU", "i-cpu").shown().asks(&[LONGER])])],
         drawn: [drawn(Die::Process, 3..4, |dice, node| F::SlowCpu { node, factor: 2 + dice.below(200) as u32 })],
     }
@@ -130,7 +126,7 @@ faults! {
         line: ("overload", with_node(node).num("FACTOR", *factor)),
         rows: [row(G::Process, "overload", &[NODE, TIMES, FOR],
             "Other programs use the host's CPU and disk: both are this many times slower.",
-            "overload A1 20x for 30s", |a| fault(a, F::Overload { node: node(a), factor: a.get_num("FACTOR") }))
+            "overload A1 20x for 30s", |a| F::Overload { node: node(a), factor: a.get_num("FACTOR") })
             .tools(&[tool("Overloaded host", "i-cpu").asks(&[LONGER])])],
         drawn: [drawn(Die::Later, 0..1, |dice, node| F::Overload { node, factor: 2 + dice.below(200) as u32 })],
     }
@@ -151,7 +147,7 @@ faults! {
         rows: [
             row(G::Network, "partition", &[Arg("shape", Kind::Choice(SHAPES)), FOR],
                 "Partitions the nodes by their roles at the start of the fault.",
-                "partition minority for 20s", |a| fault(a, F::Partition { shape: shape(a) })).keyed("partition-shape")
+                "partition minority for 20s", |a| F::Partition { shape: shape(a) }).keyed("partition-shape")
                 .tools(&[
                     tool("Minority partition", "i-wall").family(Family::Compound).given(&[("shape", "minority")])
                         .help("Fewer than half of the masters are cut off. The others elect replicas to replace them."),
@@ -162,15 +158,15 @@ faults! {
                 ]),
             row(G::Network, "partition", &[Word("bridge"), Opt(&[NODE]), FOR],
                 "Partitions the nodes into two halves, plus one node that reaches both.",
-                "partition bridge C2", |a| fault(a, F::Partition { shape: Shape::Bridge { node: a.maybe_text("NODE") } })).keyed("partition-bridge")
+                "partition bridge C2", |a| F::Partition { shape: Shape::Bridge { node: a.maybe_text("NODE") } }).keyed("partition-bridge")
                 .tools(&[tool("Bridge node", "i-fork").family(Family::Compound)]),
             row(G::Network, "partition", &[Word("one-way"), GROUPS, FOR],
                 "Messages from earlier groups reach later groups, but nothing gets back.",
-                "partition one-way A1 | B1 C1", |a| fault(a, F::Partition { shape: Shape::OneWay { groups: a.get_groups("HOST") } })).keyed("partition-one-way")
+                "partition one-way A1 | B1 C1", |a| F::Partition { shape: Shape::OneWay { groups: a.get_groups("HOST") } }).keyed("partition-one-way")
                 .tools(&[tool("One-way partition", "i-wall1").shown().help("Messages from these nodes arrive, but nothing gets back to them.")]),
             row(G::Network, "partition", &[GROUPS, FOR],
                 "Hosts in different groups cannot reach each other. Hosts in no group reach everyone.",
-                "partition A1 | B1 C1 A2 B2 C2 for 15s", |a| fault(a, F::Partition { shape: Shape::Groups { groups: a.get_groups("HOST") } }))
+                "partition A1 | B1 C1 A2 B2 C2 for 15s", |a| F::Partition { shape: Shape::Groups { groups: a.get_groups("HOST") } })
                 .tools(&[
                     tool("Network partition", "i-wall").key("W").shown()
                         .help("These nodes and all others cannot reach each other. Use | to separate several groups."),
@@ -189,7 +185,7 @@ faults! {
         tool: usize::from(link.dir != Direction::Both),
         rows: [row(G::Network, "cut", &[A, B, DIR, FOR],
             "Drops all packets between two hosts, in one or both directions. TCP retries with backoff, then times out. `*` is every other host.",
-            "cut A1 B1 forward for 10s", |a| fault(a, F::Cut { link: link_of(a) }))
+            "cut A1 B1 forward for 10s", |a| F::Cut { link: link_of(a) })
             .tools(&[
                 tool("Cut a link", "i-cut").shown().asks(&[WAY]).help("Nothing gets through. TCP retries with backoff, then times out."),
                 tool("Cut one direction", "i-oneway").shown().asks(&[ONE_WAY]).help("Nothing gets through one way. The other way works."),
@@ -209,7 +205,7 @@ faults! {
         line: ("hold", with_link(link)),
         rows: [row(G::Network, "hold", &[A, B, DIR, FOR],
             "Holds back all messages between two hosts. When it ends, they all arrive at once, in order.",
-            "hold A1 A2 for 3s", |a| fault(a, F::Hold { link: link_of(a) }))
+            "hold A1 A2 for 3s", |a| F::Hold { link: link_of(a) })
             .tools(&[tool("Hold and release", "i-clamp").shown().asks(&[WAY])])],
         drawn: [drawn_link(3..4, |_, link| F::Hold { link })],
     }
@@ -259,7 +255,7 @@ faults! {
         line: ("loss", with_link(link).num("SHARE", *ppm)),
         rows: [row(G::Network, "loss", &[A, B, DIR, SHARE, FOR],
             "Drops a percentage of packets; TCP retransmits them.",
-            "loss A1 * 2%", |a| fault(a, F::Loss { link: link_of(a), ppm: a.get_num("SHARE") }))
+            "loss A1 * 2%", |a| F::Loss { link: link_of(a), ppm: a.get_num("SHARE") })
             .tools(&[tool("Loss", "i-loss").shown().asks(&[ask("SHARE", "Percentage", &["2%", "20%", "50%"]), WAY])])],
         drawn: [drawn_link(4..5, |dice, link| F::Loss { link, ppm: dice.below(300_000) as u32 })],
     }
@@ -273,7 +269,7 @@ faults! {
         line: ("bandwidth", with_link(link).num("RATE", *bytes_per_s)),
         rows: [row(G::Network, "bandwidth", &[A, B, DIR, Arg("RATE", Kind::Rate), FOR],
             "Limits each direction to this many bytes per second.",
-            "bandwidth A1 A2 64KiB for 30s", |a| fault(a, F::Bandwidth { link: link_of(a), bytes_per_s: a.get_num("RATE") }))
+            "bandwidth A1 A2 64KiB for 30s", |a| F::Bandwidth { link: link_of(a), bytes_per_s: a.get_num("RATE") })
             .tools(&[tool("Bandwidth", "i-width").shown().asks(&[ask("RATE", "Bytes per second", &["64KiB", "1KiB", "1MiB"]), WAY])])],
         drawn: [drawn_link(6..7, |dice, link| F::Bandwidth { link, bytes_per_s: 1_000 + dice.below(1_000_000) })],
     }
@@ -288,7 +284,7 @@ faults! {
         line: ("duplicate", with_link(link).num("SHARE", *ppm)),
         rows: [row(G::Network, "duplicate", &[A, B, DIR, SHARE, FOR],
             "Duplicates a percentage of packets; TCP discards the duplicates.",
-            "duplicate A1 B1 10%", |a| fault(a, F::Duplicate { link: link_of(a), ppm: a.get_num("SHARE") }))
+            "duplicate A1 B1 10%", |a| F::Duplicate { link: link_of(a), ppm: a.get_num("SHARE") })
             .tools(&[tool("Duplicate", "i-dup").shown().asks(&[ask("SHARE", "Percentage", &["10%", "50%"]), WAY])])],
         drawn: [drawn_link(7..8, |dice, link| F::Duplicate { link, ppm: dice.below(300_000) as u32 })],
     }
@@ -303,7 +299,7 @@ faults! {
         line: ("reorder", with_link(link).num("SHARE", *ppm).num("LATE", *by_us)),
         rows: [row(G::Network, "reorder", &[A, B, DIR, SHARE, Word("by"), Arg("LATE", Kind::Time), FOR],
             "A percentage of packets arrives late, after newer ones.",
-            "reorder A1 B1 5% by 30ms", |a| fault(a, F::Reorder { link: link_of(a), ppm: a.get_num("SHARE"), by_us: a.get_num("LATE") }))
+            "reorder A1 B1 5% by 30ms", |a| F::Reorder { link: link_of(a), ppm: a.get_num("SHARE"), by_us: a.get_num("LATE") })
             .tools(&[tool("Reorder", "i-reorder").shown().asks(&[ask("SHARE", "Percentage", &["5%", "30%"]), ask("LATE", "Late by", &["30ms"]), WAY])])],
         drawn: [drawn_link(8..9, |dice, link| F::Reorder { link, ppm: dice.below(300_000) as u32, by_us: 1 + dice.below(50_000) })],
     }
@@ -317,7 +313,7 @@ faults! {
         line: ("disk-slow", with_node(node).num("FACTOR", *factor)),
         rows: [row(G::Disk, "disk-slow", &[NODE, TIMES, FOR],
             "Every disk operation is this many times slower.",
-            "disk-slow A1 100x for 20s", |a| fault(a, F::DiskSlow { node: node(a), factor: a.get_num("FACTOR") }))
+            "disk-slow A1 100x for 20s", |a| F::DiskSlow { node: node(a), factor: a.get_num("FACTOR") })
             .tools(&[tool("Slow disk", "i-dslow").shown().asks(&[LONGER])])],
         drawn: [drawn(Die::Disk, 3..4, |dice, node| F::DiskSlow { node, factor: 2 + dice.below(300) as u32 })],
     }
@@ -336,7 +332,7 @@ faults! {
         line: ("disk-full", with_node(node).opt_num("SIZE", Some(*free_bytes).filter(|&n| n > 0))),
         rows: [row(G::Disk, "disk-full", &[NODE, Opt(&[Word("leaving"), Arg("SIZE", Kind::Size)]), FOR],
             "The disk is full, except for the space given with `leaving`, in pages of 4 KiB.",
-            "disk-full A1 leaving 64KiB", |a| fault(a, F::DiskFull { node: node(a), free_bytes: a.get_num("SIZE") }))
+            "disk-full A1 leaving 64KiB", |a| F::DiskFull { node: node(a), free_bytes: a.get_num("SIZE") })
             .tools(&[tool("Full disk", "i-dfull").shown().asks(&[ask("SIZE", "Leaving", &["", "4KiB", "64KiB"])])
                 .help("The disk is full (ENOSPC).")])],
         drawn: [drawn(Die::Disk, 0..1, |dice, node| F::DiskFull { node, free_bytes: dice.below(40_000) })],
@@ -350,7 +346,7 @@ faults! {
         line: ("disk-readonly", with_node(node)),
         rows: [row(G::Disk, "disk-readonly", &[NODE, FOR],
             "Every write to the disk fails (EROFS).",
-            "disk-readonly A1 for 10s", |a| fault(a, F::DiskReadOnly { node: node(a) }))
+            "disk-readonly A1 for 10s", |a| F::DiskReadOnly { node: node(a) })
             .tools(&[tool("Read-only disk", "i-lock").shown()])],
         drawn: [drawn(Die::Disk, 1..2, |_, node| F::DiskReadOnly { node })],
     }
@@ -366,9 +362,9 @@ faults! {
         rows: [row(G::Disk, "disk-errors", &[
                 NODE, Opt(&[Word("read")]), Opt(&[Word("write")]), Opt(&[Word("fsync")]), FILE, Opt(&[Word("times"), Arg("COUNT", COUNT)]), FOR],
             "Reads, writes or fsyncs fail (EIO), for all files or one, always or this many times.",
-            "disk-errors A1 fsync times 1", |a| fault(a, F::DiskEio { node: node(a), on: EioOn {
+            "disk-errors A1 fsync times 1", |a| F::DiskEio { node: node(a), on: EioOn {
                 read: a.has("read"), write: a.has("write"), fsync: a.has("fsync"), path: a.maybe_text("PATH"), count: a.maybe_num("COUNT"),
-            } }))
+            } })
             .tools(&[tool("Disk errors", "i-dsync").shown().asks(&[
                 choose(WORDS, "What fails", &[("fsync", "fsyncs"), ("write", "writes"), ("read", "reads"), ("read write fsync", "everything")]),
                 ask("COUNT", "Next", &["1", ""]).hint("how many times; empty for always"), IN_FILE,
@@ -397,7 +393,7 @@ faults! {
         line: ("disk-stall", with_node(node)),
         rows: [row(G::Disk, "disk-stall", &[NODE, FOR],
             "Disk operations hang until the fault ends. A server blocks in its next write to the append-only file or nodes.conf, and stops responding.",
-            "disk-stall A1 for 5s", |a| fault(a, F::DiskStall { node: node(a) }))
+            "disk-stall A1 for 5s", |a| F::DiskStall { node: node(a) })
             .tools(&[tool("Stalled disk", "i-stall").shown()])],
         drawn: [drawn(Die::Disk, 4..5, |_, node| F::DiskStall { node })],
     }
@@ -410,7 +406,7 @@ faults! {
         line: ("fsync-lies", with_node(node)),
         rows: [row(G::Disk, "fsync-lies", &[NODE, FOR],
             "The disk reports that fsyncs succeeded, but the data is not durable.",
-            "fsync-lies A1", |a| fault(a, F::FsyncLies { node: node(a) }))
+            "fsync-lies A1", |a| F::FsyncLies { node: node(a) })
             .tools(&[tool("Fsync lies", "i-lie").shown()])],
         drawn: [drawn(Die::DataLoss, 3..5, |_, node| F::FsyncLies { node })],
     }
@@ -424,7 +420,7 @@ faults! {
         line: ("lose-renames", with_node(node)),
         rows: [row(G::Disk, "lose-renames", &[NODE, FOR],
             "Renames are not durable: a power loss restores the old names.",
-            "lose-renames A1", |a| fault(a, F::LostRename { node: node(a) }))
+            "lose-renames A1", |a| F::LostRename { node: node(a) })
             .tools(&[tool("Renames are lost", "i-rename").shown()])],
         drawn: [drawn(Die::DataLoss, 2..3, |_, node| F::LostRename { node })],
     }
@@ -437,7 +433,7 @@ faults! {
         line: ("clock-jump", with_node(node).num("BY", *delta_us)),
         rows: [row(G::Clock, "clock-jump", &[NODE, Arg("BY", Kind::SignedTime), FOR],
             "The wall clock is set forward or back.",
-            "clock-jump A1 -30s", |a| fault(a, F::ClockJump { node: node(a), delta_us: a.get_num("BY") }))
+            "clock-jump A1 -30s", |a| F::ClockJump { node: node(a), delta_us: a.get_num("BY") })
             .tools(&[tool("Jump", "i-jump").shown().asks(&[ask("BY", "By", &["+30s", "-30s", "+1h"])])])],
         drawn: [drawn(Die::Clock, 2..4, |dice, node| F::ClockJump { node, delta_us: dice.below(8_000_000) as i64 - 4_000_000 })],
     }
@@ -451,27 +447,52 @@ faults! {
         line: ("clock-rate", with_node(node).num("FACTOR", *rate_ppm)),
         rows: [row(G::Clock, "clock-rate", &[NODE, Arg("FACTOR", Kind::Factor), FOR],
             "Both clocks of a host run too fast or too slow.",
-            "clock-rate A1 1.5x", |a| fault(a, F::ClockDrift { node: node(a), rate_ppm: a.get_num("FACTOR") }))
+            "clock-rate A1 1.5x", |a| F::ClockDrift { node: node(a), rate_ppm: a.get_num("FACTOR") })
             .tools(&[tool("Rate", "i-drift").shown().asks(&[ask("FACTOR", "Speed factor", &["0.3x", "2x", "10x"])])])],
         drawn: [drawn(Die::Clock, 1..2, |dice, node| F::ClockDrift { node, rate_ppm: 300_000 + dice.below(2_000_000) })],
     }
 
     /// The wall clock stands still; without `wall_only` the monotonic clock too, and with it every timer of the process. What was missed
     /// stays missed at its end.
-    ClockFreeze { node: String, #[serde(default)] wall_only: bool } => {
+    ClockFreeze { node: String, wall_only: bool } => {
         at: Place::Clock(node),
         says: format!("{node}'s {} stopped", if *wall_only { "wall clock has" } else { "clocks have" }),
         does: [on_clock(|clock| clock.stands_still(*wall_only))],
         line: ("clock-freeze", with_node(node).flag("wall-only", *wall_only)),
         rows: [row(G::Clock, "clock-freeze", &[NODE, Opt(&[Word("wall-only")]), FOR],
             "Stops both clocks of a host, and with them all timers of the process, or only its wall clock.",
-            "clock-freeze A1 for 10s", |a| fault(a, F::ClockFreeze { node: node(a), wall_only: a.has("wall-only") }))
+            "clock-freeze A1 for 10s", |a| F::ClockFreeze { node: node(a), wall_only: a.has("wall-only") })
             .tools(&[tool("Freeze", "i-freeze").shown()
                 .asks(&[choose(WORDS, "Which", &[("", "both clocks, and every timer"), ("wall-only", "the wall clock only")])])])],
         drawn: [drawn(Die::Clock, 0..1, |dice, node| F::ClockFreeze { node, wall_only: dice.chance(50) })],
     }
 
-    /// Tests that an entry can be conditional. It acts like a pause.
+    /// DNS lookups of `name` on `host` go wrong. Each can be [`ANY_HOST`]. Partitions and link faults leave lookups alone.
+    Dns { trouble: DnsTrouble, name: String, host: String } => {
+        at: Place::Resolver { host, name },
+        says: DnsFault { trouble: *trouble, host, name }.words(),
+        does: [Effect::Dns],
+        line: DnsFault { trouble: *trouble, host, name }.line(),
+        rows: [
+            row(G::Network, "dns", &[TROUBLE, ON_HOST, FOR],
+                "DNS lookups fail, hang, or keep returning the present addresses, on all hosts or on one. A lookup that hangs blocks a server or Sentinel for 10 s.",
+                "dns hang on A2 for 30s", dns_fault)
+                .tools(&[
+                    tool("DNS fault", "i-dns").family(Family::Compound).asks(&[WHICH])
+                        .help("DNS lookups fail, hang or return stale addresses on all hosts."),
+                    tool("DNS fault on this host", "i-dns").on(On::Node).asks(&[WHICH])
+                        .help("This host's DNS lookups fail, hang or return stale addresses."),
+                ]),
+            row(G::Network, "dns", &[TROUBLE, Arg("NODE", Kind::Host), ON_HOST, FOR],
+                "The same for lookups of one node's name.",
+                "dns fail A1", dns_fault).keyed("dns-name")
+                .tools(&[tool("DNS fault for this name", "i-dns").on(On::Node).given(&[("HOST", "")]).asks(&[WHICH])
+                    .help("DNS lookups of this node's name fail, hang or return a stale address.")]),
+        ],
+        drawn: [],
+    }
+
+    /// Tests a kind that no release has. It acts like a pause.
     #[cfg(test)]
     TestOnly { node: String } => {
         at: Place::Process(node),
@@ -480,7 +501,7 @@ faults! {
         line: ("x-test-fault", with_node(node)),
         rows: [row(G::Process, "x-test-fault", &[NODE, FOR],
             "Exists only in unit tests.",
-            "x-test-fault A1 for 8s", |a| fault(a, F::TestOnly { node: node(a) }))
+            "x-test-fault A1 for 8s", |a| F::TestOnly { node: node(a) })
             .tools(&[tool("Test fault", "i-pause")])],
         drawn: [],
     }

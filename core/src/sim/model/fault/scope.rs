@@ -1,10 +1,11 @@
 //! Parts of a world, and which faults are in them.
 
-use crate::sim::model::fault::declare::Place;
-use crate::sim::model::fault::{Fault, Link};
+use super::declare::Place;
+use super::{FaultKind, Link};
+use crate::sim::compat::fault::Fault;
 use serde::{Deserialize, Serialize};
 
-/// A part of a world: what [`Heal`](crate::sim::model::op::Action::Heal) makes good.
+/// A part of a world: what `heal` applies to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "scope", rename_all = "kebab-case")]
 pub enum Scope {
@@ -43,23 +44,21 @@ pub enum Scope {
 }
 
 impl Scope {
-    /// Whether a fault lies within this part of the world. Hosts are compared by name as they are written.
-    pub fn covers(&self, fault: &Fault) -> bool {
-        let at = fault.scope();
-        match self {
-            Scope::Everything => true,
-            Scope::Network => matches!(at, Scope::Network | Scope::Link { .. }),
-            Scope::Link { .. } if self.is_dns() => fault.as_dns().is_some(),
-            Scope::Link { a, b } => {
-                matches!(&at, Scope::Link { a: c, b: d } if (a, b) == (c, d) || (a, b) == (d, c))
-            }
-            Scope::Node { node } => fault.node().as_ref() == Some(node),
-            Scope::Process { .. } | Scope::Clock { .. } | Scope::Disk { .. } => *self == at,
+    /// Returns true if it includes the scope of a fault. Hosts are compared by name as they are written.
+    pub(crate) fn contains(&self, inner: &Scope) -> bool {
+        match (self, inner) {
+            (Scope::Everything, _) | (Scope::Network, Scope::Link { .. }) => true,
+            (Scope::Link { a, b }, Scope::Link { a: c, b: d }) if (a, b) == (d, c) => true,
+            (
+                Scope::Node { node: own },
+                Scope::Process { node } | Scope::Clock { node } | Scope::Disk { node },
+            ) => own == node,
+            _ => self == inner,
         }
     }
 }
 
-impl Fault {
+impl FaultKind {
     /// Where it is: the smallest [`Scope`] that covers it.
     pub fn scope(&self) -> Scope {
         match self.place() {
@@ -67,7 +66,7 @@ impl Fault {
             Place::Clock(node) => Scope::Clock { node: node.clone() },
             Place::Disk(node) => Scope::Disk { node: node.clone() },
             Place::Link(link) => Scope::Link { a: link.a.clone(), b: link.b.clone() },
-            Place::Network => Scope::Network,
+            Place::Network | Place::Resolver { .. } => Scope::Network,
         }
     }
 
@@ -75,7 +74,7 @@ impl Fault {
     pub fn node(&self) -> Option<String> {
         match self.place() {
             Place::Process(node) | Place::Clock(node) | Place::Disk(node) => Some(node.clone()),
-            Place::Link(_) | Place::Network => None,
+            Place::Link(_) | Place::Network | Place::Resolver { .. } => None,
         }
     }
 
@@ -89,12 +88,18 @@ impl Fault {
         match self.place_mut() {
             Place::Process(node) | Place::Clock(node) | Place::Disk(node) => vec![node],
             Place::Link(link) => vec![&mut link.a, &mut link.b],
+            Place::Resolver { host, .. } => vec![host],
             Place::Network => Vec::new(),
         }
     }
 
-    pub(crate) fn link_mut(&mut self) -> Option<&mut Link> {
-        if let Place::Link(link) = self.place_mut() { Some(link) } else { None }
+    /// The hosts in it, which a user may give by address or in another case.
+    pub(crate) fn hosts_mut(&mut self) -> Vec<&mut String> {
+        match self.place_mut() {
+            Place::Link(link) => vec![&mut link.a, &mut link.b],
+            Place::Resolver { host, name } => vec![host, name],
+            _ => Vec::new(),
+        }
     }
 }
 
@@ -104,8 +109,8 @@ mod tests {
 
     #[test]
     fn scopes_cover_what_is_in_them() {
-        let cut = Fault::Cut { link: Link::one_way("A1", "B1") };
-        let slow = Fault::DiskSlow { node: "A1".into(), factor: 2 };
+        let cut = FaultKind::Cut { link: Link::one_way("A1", "B1") };
+        let slow = FaultKind::DiskSlow { node: "A1".into(), factor: 2 };
         let node = |n: &str| Scope::Node { node: n.into() };
         assert!(Scope::Link { a: "B1".into(), b: "A1".into() }.covers(&cut));
         assert!(!Scope::Link { a: "A1".into(), b: "*".into() }.covers(&cut));

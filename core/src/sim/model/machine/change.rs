@@ -1,10 +1,10 @@
 //! A change to a machine: what a line `size`, `host` or `supervise` says, and how a world executes it.
 
 use super::{Machine, MachinePart, words};
+use crate::sim::compat::action::Action;
 use crate::sim::compat::marks::Mark;
 use crate::sim::drivers::scenario::args::Args;
 use crate::sim::drivers::scenario::{read_words, show_words};
-use crate::sim::model::op::Action;
 use crate::sim::model::program::ProgramKind;
 use std::fmt;
 
@@ -92,20 +92,5 @@ impl MachineChange {
 impl fmt::Display for MachineChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.words)
-    }
-}
-
-impl Action {
-    /// `size`, `host` or `supervise` during a run, for a node or for [`ALL_NODES`].
-    pub fn set_machine(node: &str, change: &MachineChange) -> Action {
-        Action::WriteConf { node: node.to_owned(), conf: change.comment() }
-    }
-
-    /// The inverse of [`Action::set_machine`]. Such an action has no [`Action::written_conf`].
-    pub fn machine_change(&self) -> Option<(&str, MachineChange)> {
-        let Action::WriteConf { node, conf } = self else { return None };
-        let (Mark::Machine(part), Ok(words)) = Mark::in_line(conf)? else { return None };
-        let change = MachineChange::parse(part, words).ok()?;
-        (change.comment() == *conf).then_some((node, change))
     }
 }

@@ -9,7 +9,8 @@ use crate::cluster::waits::TakeoverWait;
 use crate::event::Event;
 use crate::node::Node;
 use crate::sim::clients::client::Clients;
-use crate::sim::model::fault::{Fault, Scope};
+use crate::sim::compat::fault::Fault;
+use crate::sim::model::fault::{FaultKind, Scope};
 use crate::sim::model::observation::Life;
 use crate::sim::processes::faults::{self, FaultEntry};
 use crate::sim::processes::hosts::Hosts;
@@ -20,7 +21,7 @@ use crate::version::Behavior;
 
 /// Returns whether a fault is of a kind that lets nothing through.
 fn is_barrier(entry: &FaultEntry) -> bool {
-    matches!(entry.fault, Fault::Partition { .. } | Fault::Cut { .. } | Fault::Hold { .. })
+    matches!(entry.fault.kind(), FaultKind::Partition { .. } | FaultKind::Cut { .. } | FaultKind::Hold { .. })
 }
 
 /// Puts the state of a world into words.
@@ -39,7 +40,7 @@ impl Explainer<'_> {
             let has = |side: &[String], name: &str| side.iter().any(|host| host == name);
             names.iter().any(|here| {
                 let together = entry.sides.iter().any(|side| has(side, here) && has(side, there));
-                !together && entry.fault.silences(here, there)
+                !together && entry.fault.kind().silences(here, there)
             })
         });
         faults

@@ -33,10 +33,12 @@ pub use vitrine_kubernetes::status::{ContainerStatus, MachineStatus, PodEvent, P
 pub use volumes::LINKS_PATH;
 
 use crate::host::LogLevel;
+use crate::sim::compat::action::Action;
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::machine::MachinePart;
+use crate::sim::model::machine::change::ALL_NODES;
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::platforms::Runtime;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::chunks::Chunks;
@@ -331,26 +333,28 @@ impl Kubernetes<'_> {
 
 /// Refuses an action that the manifest would undo, or that has a kubectl command.
 #[inline(never)]
-pub(crate) fn check_for_pods(hosts: &Hosts, action: &Action) -> Result<(), String> {
+pub(crate) fn check_for_pods(hosts: &Hosts, op: &Op) -> Result<(), String> {
     let is_pod = |name: &str| hosts.node_index(name).is_some_and(|node| hosts.procs[node as usize].is_pod);
-    let (node, remedy) = match action {
-        Action::WriteConf { node, .. } => match action.machine_change() {
-            Some((_, change)) if change.part() != MachinePart::Supervisor => return Ok(()),
-            Some(_) if node == crate::sim::model::machine::ALL_NODES => {
-                return Err("the kubelet supervises pods; change the probes in the manifest".into());
-            }
-            Some(_) => (node, "change the probes in the manifest"),
-            None => (node, "change the manifest with `kubectl patch` or `kubectl apply`"),
-        },
-        Action::Restart { node, conf: Some(_), .. } => (node, "use `kubectl patch` or `kubectl set image`"),
-        Action::Readdress { node, .. } => (node, "`kubectl delete pod` gives it a new address"),
-        Action::RemoveNode { node } => (node, "use `kubectl scale`"),
-        Action::AddNode { node } if node.like.is_some() || node.conf.is_none() || is_pod(&node.name) => {
+    let (node, remedy) = match op {
+        Op::SetMachine { change, .. } if change.part() != MachinePart::Supervisor => return Ok(()),
+        Op::SetMachine { node, .. } if node == ALL_NODES => {
+            return Err("the kubelet supervises pods; change the probes in the manifest".into());
+        }
+        Op::SetMachine { node, .. } => (node, "change the probes in the manifest"),
+        Op::WriteConf { node, .. } => (node, "change the manifest with `kubectl patch` or `kubectl apply`"),
+        Op::Restart { node, conf, version, .. } if conf.is_some() || version.is_some() => {
+            (node, "use `kubectl patch` or `kubectl set image`")
+        }
+        Op::Readdress { node, .. } => (node, "`kubectl delete pod` gives it a new address"),
+        Op::RemoveNode { node } => (node, "use `kubectl scale`"),
+        Op::AddNode { node, version }
+            if node.like.is_some() || node.conf.is_none() && version.is_none() || is_pod(&node.name) =>
+        {
             return Err(
                 "pods come from the manifest; use `kubectl scale`, or give a new name and `conf`".into()
             );
         }
-        Action::Zone { nodes, .. } => match nodes.iter().find(|node| is_pod(node)) {
+        Op::Zone { nodes, .. } => match nodes.iter().find(|node| is_pod(node)) {
             Some(node) => (node, "its zone is its machine, and `kubectl drain` moves it"),
             None => return Ok(()),
         },

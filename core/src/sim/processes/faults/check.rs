@@ -1,16 +1,18 @@
 //! Checks whether a fault can begin.
 
 use super::partition::sides;
+use crate::sim::compat::action::Action;
+use crate::sim::compat::fault::Fault;
 use crate::sim::model::fault::effect::{Effect, Ending};
 use crate::sim::model::fault::limits::JUMP_US_MAX;
-use crate::sim::model::fault::{ANY_HOST, Fault, Link};
+use crate::sim::model::fault::{ANY_HOST, FaultKind, Link};
 use crate::sim::model::observation::Life;
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::processes::hosts::Hosts;
 use vitrine_collections::OrdSet;
 
 /// Whether a fault can begin; gives the node that it is about.
-pub(crate) fn check_fault(hosts: &Hosts, fault: &Fault) -> Result<Option<u32>, String> {
+pub(crate) fn check_fault(hosts: &Hosts, fault: &FaultKind) -> Result<Option<u32>, String> {
     if let Some(dns) = fault.as_dns() {
         // That may be a removed node.
         [dns.name, dns.host]
@@ -87,9 +89,9 @@ pub(super) fn can_jump(hosts: &Hosts, name: &str, by_us: i64) -> Result<u32, Str
 }
 
 /// What a blackout consists of. Without names it spares the hosts that have no power already.
-pub(crate) fn power_losses(hosts: &Hosts, nodes: &[String], for_us: Option<u64>) -> Vec<Action> {
+pub(crate) fn power_losses(hosts: &Hosts, nodes: &[String], for_us: Option<u64>) -> Vec<Op> {
     let all = hosts.procs.iter().filter(|p| nodes.is_empty() && p.life != Life::PowerLost).map(|p| &p.name);
     let names: OrdSet<&String> = nodes.iter().chain(all).collect();
-    let loss = |node: &String| Fault::PowerLoss { node: node.clone(), unsynced: Default::default() };
-    names.into_iter().map(|node| Action::Fault { fault: loss(node), for_us }).collect()
+    let loss = |node: &String| FaultKind::PowerLoss { node: node.clone(), unsynced: Default::default() };
+    names.into_iter().map(|node| Op::Fault { fault: loss(node), for_us }).collect()
 }

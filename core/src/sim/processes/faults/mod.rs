@@ -6,12 +6,13 @@
 pub(crate) mod check;
 pub(crate) mod partition;
 
+use crate::sim::compat::fault::Fault;
 use crate::sim::machines::net::dns::Addresses;
 use crate::sim::machines::net::rules::Rule;
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::fault::declare::Place;
 use crate::sim::model::fault::effect::{Begun, ClockTrouble, DiskTrouble, LinkEffect};
-use crate::sim::model::fault::{ANY_HOST, Direction, DnsTrouble, Fault, Link, Scope, Shape, dns};
+use crate::sim::model::fault::{ANY_HOST, Direction, DnsTrouble, FaultKind, Link, Scope, Shape, dns};
 use crate::sim::processes::hosts::Hosts;
 use partition::sides;
 use serde::Serialize;
@@ -20,7 +21,7 @@ use std::rc::Rc;
 /// An active fault, as an observer sees it.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct FaultEntry {
-    /// Its number, for [`EndFault`](crate::sim::model::op::Action::EndFault).
+    /// Its number, for [`EndFault`](Op::EndFault).
     pub number: u32,
     /// What it is.
     pub fault: Fault,
@@ -45,7 +46,7 @@ pub struct FaultEntry {
 #[derive(Clone, Debug)]
 pub(crate) struct Active {
     pub number: u32,
-    pub fault: Fault,
+    pub fault: FaultKind,
     pub since_us: u64,
     pub until_us: Option<u64>,
     /// The sides of a partition as they were settled: hosts by number.
@@ -135,7 +136,7 @@ pub(crate) fn fault_undo(active: &Active) -> String {
         return format!("End fault {number} to correct {node}'s wall clock.");
     }
     match fault.place() {
-        Place::Link(_) if fault.as_dns().is_some() => format!("End fault {number}, or heal DNS."),
+        Place::Resolver { .. } => format!("End fault {number}, or heal DNS."),
         Place::Network => format!("End fault {number}, or heal the network."),
         Place::Link(link) => format!("End fault {number}, or heal the link {} – {}.", link.a, link.b),
         Place::Clock(_) => {
@@ -146,10 +147,8 @@ pub(crate) fn fault_undo(active: &Active) -> String {
 }
 
 /// Adds a fault to the list, with its hosts' own names. Returns its number.
-pub(crate) fn activate(hosts: &mut Hosts, fault: &mut Fault, for_us: Option<u64>) -> u32 {
-    if let Some(link) = fault.link_mut() {
-        (link.a, link.b) = (host_name(hosts, &link.a), host_name(hosts, &link.b));
-    }
+pub(crate) fn activate(hosts: &mut Hosts, fault: &mut FaultKind, for_us: Option<u64>) -> u32 {
+    fault.hosts_mut().into_iter().for_each(|host| *host = host_name(hosts, host));
     hosts.faults.last += 1;
     let (number, since_us) = (hosts.faults.last, hosts.s.now_us);
     let until_us = for_us.map(|us| since_us.saturating_add(us));
@@ -157,7 +156,7 @@ pub(crate) fn activate(hosts: &mut Hosts, fault: &mut Fault, for_us: Option<u64>
         Place::Disk(node) => hosts.node_index(node).map_or(0, |i| hosts.procs[i as usize].disk.used()),
         _ => 0,
     };
-    let is_stale = fault.dns_trouble() == Some(DnsTrouble::Stale);
+    let is_stale = matches!(fault, FaultKind::Dns { trouble: DnsTrouble::Stale, .. });
     let cached_addresses = is_stale.then(|| Rc::new(hosts.net.addresses()));
     let groups = Vec::new();
     let mut active = Active {
@@ -181,9 +180,7 @@ pub(crate) fn activate(hosts: &mut Hosts, fault: &mut Fault, for_us: Option<u64>
 
 /// The name of a host that was given by address or in another case.
 fn host_name(hosts: &Hosts, host: &str) -> String {
-    let own = |host: &str| Some(hosts.net.hosts[hosts.net.resolve(host)? as usize].name.clone());
-    let resolver = || Some(dns::resolver_for(&own(dns::name_at_resolver(host)?)?));
-    own(host).or_else(resolver).unwrap_or_else(|| host.to_string())
+    hosts.net.resolve(host).map_or(host, |host| hosts.name_of_host(host)).to_owned()
 }
 
 /// A part of the world with its hosts by name.
@@ -258,8 +255,8 @@ pub(crate) fn active_faults(hosts: &Hosts) -> Vec<FaultEntry> {
     let name = |host: u32| hosts.net.hosts[host as usize].name.clone();
     let entry = |active: &Active| FaultEntry {
         number: active.number,
-        fault: active.fault.clone(),
-        scope: active.fault.scope(),
+        fault: active.fault.clone().into(),
+        scope: Fault::from(active.fault.clone()).scope(),
         since_us: active.since_us,
         until_us: active.until_us,
         text: fault_text(hosts, active),

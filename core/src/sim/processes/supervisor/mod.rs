@@ -10,8 +10,9 @@ pub(crate) use health::is_failed_check;
 pub use view::{Health, SupervisorView};
 
 use crate::host::LogLevel;
+use crate::sim::compat::fault::Fault;
 use crate::sim::machines::queue::Ev;
-use crate::sim::model::fault::Fault;
+use crate::sim::model::fault::FaultKind;
 use crate::sim::model::machine::{RestartPolicy, Supervisor};
 use crate::sim::model::observation::Life;
 use crate::sim::processes::hosts::Hosts;
@@ -186,7 +187,8 @@ pub(crate) fn is_stopped_manually(hosts: &Hosts, index: u32) -> bool {
     let process = &hosts.procs[index as usize];
     let mut faults = hosts.faults.iter().filter(|active| active.takes_down(&process.name));
     process.restart.is_some()
-        || faults.any(|active| active.until_us.is_some() || matches!(active.fault, Fault::Shutdown { .. }))
+        || faults
+            .any(|active| active.until_us.is_some() || matches!(active.fault, FaultKind::Shutdown { .. }))
 }
 
 fn plan_restart(hosts: &mut Hosts, index: u32, supervisor: &Supervisor, code: i32) {

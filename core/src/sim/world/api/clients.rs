@@ -10,7 +10,8 @@ use crate::sim::clients::workload::history::PendingOp;
 use crate::sim::clients::workload::stats::{Measured, WorkloadStats};
 use crate::sim::clients::workload::traffic::Traffic;
 use crate::sim::clients::workload::{GivenMaster, History};
-use crate::sim::model::op::{Action, Target};
+use crate::sim::compat::action::Action;
+use crate::sim::model::op::{Op, Target};
 use crate::sim::model::workload::Workload;
 use crate::sim::support::histogram::Histogram;
 use crate::sim::world::World;
@@ -22,7 +23,7 @@ impl World {
     /// # Errors
     /// If there is no such node.
     pub fn terminal(&mut self, target: Target) -> Result<u32, String> {
-        let made = self.act(Action::OpenTerminal { target })?;
+        let made = self.apply(Op::OpenTerminal { target })?;
         made.ok_or_else(|| "no terminal was created".to_string())
     }
 
@@ -31,7 +32,7 @@ impl World {
     /// # Errors
     /// If there is no such terminal, or the line is too long.
     pub fn type_line(&mut self, terminal: u32, line: &str) -> Result<(), String> {
-        self.act(Action::TypeLine { terminal, line: line.to_string() }).map(|_| ())
+        self.apply(Op::TypeLine { terminal, line: line.to_string() }).map(|_| ())
     }
 
     /// Adds a plain client on a host of its own.
@@ -39,7 +40,7 @@ impl World {
     /// # Errors
     /// If the name is taken.
     pub fn client(&mut self, name: &str) -> Result<u32, String> {
-        self.act(Action::AddClient { name: name.to_string() })?
+        self.apply(Op::AddClient { name: name.to_string() })?
             .ok_or_else(|| "no client was created".to_string())
     }
 
@@ -48,7 +49,7 @@ impl World {
     /// # Errors
     /// If there is no such client or node.
     pub fn connect(&mut self, client: u32, node: &str) -> Result<(), String> {
-        self.act(Action::Connect { client, node: node.to_string() }).map(|_| ())
+        self.apply(Op::Connect { client, node: node.to_string() }).map(|_| ())
     }
 
     /// Sends bytes over a plain client's connection.
@@ -56,7 +57,7 @@ impl World {
     /// # Errors
     /// If there is no such client.
     pub fn send(&mut self, client: u32, bytes: &[u8]) -> Result<(), String> {
-        self.act(Action::Send { client, bytes: bytes.to_vec() }).map(|_| ())
+        self.apply(Op::Send { client, bytes: bytes.to_vec() }).map(|_| ())
     }
 
     /// Starts a workload on a host with its name; gives its number among the clients. One that was stopped begins again under its
@@ -65,8 +66,8 @@ impl World {
     /// # Errors
     /// What is wrong with it, or that the name is taken.
     pub fn start_workload(&mut self, name: &str, workload: Workload) -> Result<u32, String> {
-        let action = Action::StartWorkload { name: name.to_string(), workload: Box::new(workload) };
-        self.act(action)?.ok_or_else(|| "no workload was created".to_string())
+        let op = Op::StartWorkload { name: name.to_string(), workload: Box::new(workload) };
+        self.apply(op)?.ok_or_else(|| "no workload was created".to_string())
     }
 
     /// Lets a workload come to its end.
@@ -74,7 +75,7 @@ impl World {
     /// # Errors
     /// If there is no such workload, or it has ended.
     pub fn stop_workload(&mut self, name: &str) -> Result<(), String> {
-        self.act(Action::StopWorkload { name: name.to_string() }).map(|_| ())
+        self.apply(Op::StopWorkload { name: name.to_string() }).map(|_| ())
     }
 
     /// Lets a runner answer for the apps of this world and of all its later states.

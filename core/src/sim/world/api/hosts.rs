@@ -5,10 +5,11 @@ use crate::host::resolver::LookupError;
 use crate::node::Node;
 use crate::node::scale::SizeView;
 use crate::sentinel::view::{MasterView, Place, SentinelView};
+use crate::sim::compat::action::{Action, ActionRecord};
 use crate::sim::compat::setup::Setup;
 use crate::sim::compat::versions::{distinct, phrase};
 use crate::sim::model::machine::Machine;
-use crate::sim::model::op::{Action, ActionRecord};
+use crate::sim::model::op::Op;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::faults::partition::groups;
 use crate::sim::processes::faults::{self, FaultEntry};
@@ -228,14 +229,14 @@ impl World {
 
     /// The actions that give a world with the same nodes the same zones.
     pub fn zone_actions(&self) -> Vec<Action> {
-        let action = |zone: Zone| Action::Zone {
+        let action = |zone: Zone| Op::Zone {
             zone: zone.name,
             nodes: zone.nodes.iter().map(|&node| self.name_of_host(node).to_owned()).collect(),
         };
         self.zones()
             .into_iter()
             .filter(|zone| !zone.is_machine && !self.pods.has_pods())
-            .map(action)
+            .map(|zone| action(zone).into())
             .collect()
     }
 

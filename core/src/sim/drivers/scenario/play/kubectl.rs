@@ -3,10 +3,11 @@
 
 use super::{Drive, LOOK_US, Script, Stage};
 use crate::sim::clients::terminal::shell::is_kubectl;
+use crate::sim::compat::action::Action;
 use crate::sim::drivers::scenario::console::answer_in;
 use crate::sim::drivers::scenario::expect::{Condition, Expect};
 use crate::sim::drivers::scenario::{Command, Host, TimedCommand, When, Whom};
-use crate::sim::model::op::{Action, Target};
+use crate::sim::model::op::{Op, Target};
 use crate::sim::support::units::show_time;
 use crate::sim::world::World;
 
@@ -37,7 +38,7 @@ impl Lines {
 
     /// A recorded line may have failed in the shell, and its replay must continue. A line that still runs is judged all the same.
     pub fn follow(&mut self, command: &Command) {
-        if matches!(command, Command::Act(Action::TypeLine { .. })) && self.pending.is_empty() {
+        if matches!(command.op(), Some(Op::TypeLine { .. })) && self.pending.is_empty() {
             self.last_step = None;
         }
     }
@@ -78,7 +79,7 @@ impl Script {
             return Ok(terminal);
         }
         let terminal =
-            host.act(Action::OpenTerminal { target: Target::Cluster })?.ok_or("no terminal was created")?;
+            host.apply(Op::OpenTerminal { target: Target::Cluster })?.ok_or("no terminal was created")?;
         self.kubectl.terminals.push((repeated, terminal));
         self.opened.push((Whom::Cluster, terminal));
         Ok(terminal)

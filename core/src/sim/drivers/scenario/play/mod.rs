@@ -8,8 +8,9 @@ mod kubectl;
 
 use super::expect::{ANSWER_WITHIN_US, Expect};
 use super::{Command, Console, Host, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, When, Whom, YEAR_US};
+use crate::sim::compat::action::Action;
 use crate::sim::machines::trace::TraceHash;
-use crate::sim::model::op::{Action, Target};
+use crate::sim::model::op::{Op, Target};
 use crate::sim::world::{Progress, World};
 use serde::Serialize;
 
@@ -533,7 +534,7 @@ impl Script {
             }
             what => match drive.console.carry_out(drive.host, &what) {
                 Ok(done) => {
-                    if let (Command::Act(Action::OpenTerminal { target }), Some(number)) = (what, done.number)
+                    if let (Some(Op::OpenTerminal { target }), Some(number)) = (what.op(), done.number)
                         && self.opened.len() < OPENED_MAX
                     {
                         let whom = match target {

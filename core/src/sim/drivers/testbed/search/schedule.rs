@@ -1,7 +1,8 @@
 //! A fault schedule, and its text.
 
+use crate::sim::compat::action::Action;
 use crate::sim::drivers::scenario::{Command, parse_line};
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::support::units::{show_time, time};
 use std::fmt;
 
@@ -54,11 +55,11 @@ impl TimedFault {
         }
     }
 
-    pub fn action(&self) -> Result<Action, String> {
-        match parse_line(&self.with_duration()).map_err(|error| error.to_string())? {
-            Command::Act(
-                action @ (Action::Fault { .. } | Action::ResetConnections { .. } | Action::Blackout { .. }),
-            ) => Ok(action),
+    pub fn action(&self) -> Result<Op, String> {
+        match parse_line(&self.with_duration()).map_err(|error| error.to_string())?.op() {
+            Some(action @ (Op::Fault { .. } | Op::ResetConnections { .. } | Op::Blackout { .. })) => {
+                Ok(action)
+            }
             _ => Err("this is not a fault".into()),
         }
     }

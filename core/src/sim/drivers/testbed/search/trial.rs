@@ -3,8 +3,9 @@
 use super::Counterexample;
 use super::injector::RequestSpan;
 use super::schedule::{Schedule, TimedFault};
+use crate::sim::compat::action::Action;
 use crate::sim::drivers::testbed::{Options, Servers, Testbed};
-use crate::sim::model::op::Action;
+use crate::sim::model::op::Op;
 use crate::sim::world::World;
 use std::error::Error;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
@@ -111,7 +112,7 @@ impl<T> Test<'_, T> {
 /// Returns when the last fault ends.
 fn end_of(faults: &[TimedFault]) -> u64 {
     let ends = faults.iter().map(|fault| match fault.action() {
-        Ok(Action::Fault { for_us: Some(us), .. } | Action::Blackout { for_us: Some(us), .. }) => {
+        Ok(Op::Fault { for_us: Some(us), .. } | Op::Blackout { for_us: Some(us), .. }) => {
             fault.at_us.saturating_add(us)
         }
         _ => fault.at_us,

@@ -1,0 +1,342 @@
+//! [`Action`], the released form of an [`Op`]. Scenarios, traces and the list of a run's actions hold it.
+//!
+//! | operation | released form |
+//! | --- | --- |
+//! | `SetMachine` | a `WriteConf` whose text is exactly the mark of the change |
+//! | `HealDns` | a `Heal` of the link to the resolver |
+//! | the version of `Restart` and `AddNode` | a mark in the last line of `conf` |
+
+use crate::sim::compat::fault::Fault;
+use crate::sim::compat::marks::{self, Mark, own_conf};
+use crate::sim::compat::released;
+use crate::sim::compat::versions::{join, split};
+use crate::sim::model::fault::{Link, Scope};
+use crate::sim::model::files::FileBody;
+use crate::sim::model::machine::change::MachineChange;
+use crate::sim::model::machine::{Machine, MachinePart};
+use crate::sim::model::op::{Channel, Login, NewNode, Op, Target};
+use crate::sim::model::workload::Workload;
+use crate::version::Version;
+use serde::{Deserialize, Serialize};
+
+released! {
+    /// Something done to a world. Hosts (nodes and clients) are named.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(tag = "do", rename_all = "kebab-case")]
+    pub enum Action = Op {
+        /// A fault begins; [`World::act`](crate::sim::world::World::act) gives its number. With `for_us` it ends by itself after so many
+        /// virtual microseconds.
+        Fault {
+            fault: Fault,
+            #[serde(default)]
+            for_us: Option<u64>,
+        },
+        /// One active fault ends.
+        EndFault { fault: u32 },
+        /// All active faults within a part of the world end.
+        Heal { scope: Scope },
+
+        /// Gives the host power and starts the process, if it is not there; faults that took it down are over.
+        Start { node: String },
+        /// SIGCONT: the node's pauses are over.
+        Resume { node: String },
+        /// SIGTERM, and once the process has ended (after 90 s by SIGKILL, systemd's `TimeoutStopSec`) it is started again, with another
+        /// redis.conf or on an empty disk if wanted. A process that is not there is started.
+        Restart {
+            node: String,
+            /// The text of the redis.conf from then on. If it is only a [mark](crate::version::Version::mark), the file stays and the version changes.
+            #[serde(default)]
+            conf: Option<String>,
+            /// Everything but the redis.conf is gone from the disk when it starts.
+            #[serde(default)]
+            empty_disk: bool,
+        } + version,
+        /// Takes everything but the redis.conf off the disk of a node that is not running.
+        WipeDisk { node: String },
+        /// Writes another redis.conf to the node's disk; it counts at the next start. This also carries [`Action::set_machine`], so read
+        /// `conf` with [`Action::written_conf`].
+        WriteConf { node: String, conf: String },
+        /// Copies a file from one node's disk to another's, as scp does.
+        CopyFile {
+            node: String,
+            path: String,
+            to: String,
+            /// Under another name.
+            #[serde(default)]
+            to_path: Option<String>,
+        },
+        /// `sync` on the host: the kernel writes back at once what it would write back in a while.
+        SyncDisk { node: String },
+        /// Bits of a file at rest flip on the device: the bit `bit` (0 to 7) of the byte at `offset`, or `count` bits at random places (of all
+        /// files, without a path). Pages that were not changed since are not in the page cache any more, so the next read shows it; a
+        /// dirty page is written over it.
+        FlipBits {
+            node: String,
+            #[serde(default)]
+            path: Option<String>,
+            #[serde(default)]
+            offset: Option<u64>,
+            #[serde(default)]
+            bit: u8,
+            /// How many, where no offset is given; 0 counts as 1.
+            #[serde(default)]
+            count: u32,
+        },
+
+        /// Something between the hosts resets their connections: both ends read ECONNRESET.
+        ResetConnections {
+            link: Link,
+            /// Only those that carry this.
+            #[serde(default)]
+            channel: Option<Channel>,
+        },
+        /// A message in flight, by its number in the view, is lost. TCP sends it again after some 200 ms, and holds back what comes
+        /// behind it. With `reset` its connection dies with it, and it never arrives.
+        DropMessage {
+            message: u64,
+            #[serde(default)]
+            reset: bool,
+        },
+        /// A message in flight, and what comes behind it in its connection, arrives later by this.
+        DelayMessage { message: u64, by_us: u64 },
+        /// A message in flight arrives twice. TCP discards the copy, so that a process sees nothing but the time that it took on the wire.
+        DuplicateMessage { message: u64 },
+
+        /// A visitor opens a terminal; terminals are numbered in order from 0 with the other clients.
+        OpenTerminal { target: Target },
+        /// A visitor types a line into a terminal and presses Enter.
+        TypeLine { terminal: u32, line: String },
+        /// A visitor presses Ctrl-C in a terminal.
+        Interrupt { terminal: u32 },
+        /// A plain client appears, with a host of its own.
+        AddClient { name: String },
+        /// A plain client connects to a node.
+        Connect { client: u32, node: String },
+        /// A plain client sends bytes.
+        Send { client: u32, bytes: Vec<u8> },
+        /// A plain client closes its connection.
+        Disconnect { client: u32 },
+        /// A workload begins, on a host with its name. One that has ended can be started again under the same name.
+        StartWorkload { name: String, workload: Box<Workload> },
+        /// A workload begins no more operations; it ends when those under way have.
+        StopWorkload { name: String },
+        /// The host of a node that is not running gets another address, as a pod does that is scheduled anew.
+        Readdress { node: String, ip: String },
+        /// Slots begin to move to a master, with their keys. Each range has its first and its last slot.
+        MoveSlots { slots: Vec<(u16, u16)>, to: String, login: Option<Login> },
+        /// The move of slots ends after the command that runs now.
+        StopMovingSlots,
+        /// These hosts, or all nodes' if none is named, lose their power in the same instant. A run records a [`Fault::PowerLoss`] for each.
+        Blackout {
+            nodes: Vec<String>,
+            #[serde(default)]
+            for_us: Option<u64>,
+        },
+        /// JavaScript begins on a host with this name, in place of the code that runs there. `sent` is what it answered in a recorded run, or empty.
+        StartApp {
+            name: String,
+            code: String,
+            #[serde(default)]
+            sent: String,
+        },
+        /// The code on a host is ended.
+        StopApp { name: String },
+        /// One more node starts, on a host of its own.
+        AddNode { node: Box<NewNode> } + version,
+        /// A node's machine is taken away, with its disk.
+        RemoveNode { node: String },
+        /// These nodes are in this zone from now on. Where other actions take a node, [`in_zone`](crate::sim::processes::zones::in_zone) stands for all
+        /// of them. A run records an action for each node.
+        Zone { zone: String, nodes: Vec<String> },
+        /// Puts a file on a node's disk.
+        Upload { node: String, path: String, body: FileBody },
+        /// Deletes a file from a node's disk, or all files of a folder.
+        DeleteFile { node: String, path: String },
+    }
+}
+
+impl From<Action> for Op {
+    fn from(action: Action) -> Op {
+        if let Some((node, change)) = action.machine_change() {
+            return Op::SetMachine { node: node.to_owned(), change };
+        }
+        let unpack = |conf: &mut Option<String>| {
+            let (own, version) = split(conf.as_deref());
+            *conf = own.map(str::to_owned);
+            version
+        };
+        let mut op = decode_variant(action);
+        match &mut op {
+            Op::Heal { scope } if *scope == Scope::dns() => return Op::HealDns,
+            Op::Restart { conf, version, .. } => *version = unpack(conf),
+            Op::AddNode { node, version } => *version = unpack(&mut node.conf),
+            _ => {}
+        }
+        op
+    }
+}
+
+impl From<Op> for Action {
+    fn from(op: Op) -> Action {
+        encode_variant(op).unwrap_or_else(|op| match op {
+            Op::HealDns => Action::Heal { scope: Scope::dns() },
+            Op::SetMachine { node, change } => Action::set_machine(&node, &change),
+            Op::Restart { node, conf, version, empty_disk } => {
+                Action::Restart { node, conf: join(conf, version), empty_disk }
+            }
+            Op::AddNode { node, version } => Action::AddNode { node: Box::new(node.packed(version)) },
+            op => unreachable!("{op:?} needs a released form"),
+        })
+    }
+}
+
+impl Op {
+    /// The configuration that it writes. `None` if a user has given only marks, which change the host and leave the file.
+    pub fn written_conf(&self) -> Option<&str> {
+        match self {
+            Op::Restart { conf, .. } => own_conf(conf.as_deref()),
+            Op::WriteConf { conf, .. } => Some(conf),
+            Op::AddNode { node, .. } => own_conf(node.conf.as_deref()),
+            _ => None,
+        }
+    }
+
+    /// The version that it names for its node, also by a mark in a configuration. The node may have that version already.
+    pub fn version(&self) -> Option<Version> {
+        match self {
+            Op::Restart { conf, version, .. } => version.or_else(|| Version::marked_in(conf.as_deref()?)),
+            Op::WriteConf { conf, .. } => Version::marked_in(conf),
+            Op::AddNode { node, version } => version.or_else(|| Version::marked_in(node.conf.as_deref()?)),
+            _ => None,
+        }
+    }
+}
+
+/// What a restart does to a node's configuration file and its host.
+pub(crate) struct ConfChange {
+    /// The new file.
+    pub file: Option<String>,
+    pub version: Option<Version>,
+    /// The new machine, if the user has given marks and no file.
+    pub machine: Option<Machine>,
+}
+
+impl ConfChange {
+    /// Reads the options of a restart on this machine. The error names a misspelled mark.
+    pub fn of(conf: Option<String>, version: Option<Version>, before: Machine) -> Result<ConfChange, String> {
+        let (packed, mut machine) = (join(conf, version), before);
+        let (text, file) = (packed.as_deref().unwrap_or_default(), own_conf(packed.as_deref()));
+        marks::check(text)?;
+        let is_changed = file.is_none()
+            && MachinePart::ALL.iter().all(|&part| machine.read(part, text).is_ok())
+            && machine != before;
+        Ok(ConfChange {
+            file: file.map(str::to_owned),
+            version: Version::marked_in(text),
+            machine: is_changed.then_some(machine),
+        })
+    }
+}
+
+impl From<Fault> for Action {
+    fn from(fault: Fault) -> Action {
+        fault.now()
+    }
+}
+
+impl Action {
+    /// Returns the operation that it stands for.
+    #[doc(hidden)]
+    pub fn op(&self) -> Op {
+        self.clone().into()
+    }
+
+    /// Changes that operation.
+    #[doc(hidden)]
+    pub fn edit(&mut self, change: impl FnOnce(&mut Op)) {
+        let mut op = self.op();
+        change(&mut op);
+        *self = op.into();
+    }
+
+    /// The configuration that it writes. `None` if its field `conf` holds only a version or a change to a machine.
+    pub fn written_conf(&self) -> Option<&str> {
+        match self {
+            Action::Restart { conf, .. } => own_conf(conf.as_deref()),
+            Action::WriteConf { conf, .. } => self.machine_change().is_none().then_some(conf),
+            Action::AddNode { node } => own_conf(node.conf.as_deref()),
+            _ => None,
+        }
+    }
+
+    /// [`Action::written_conf`], to be changed.
+    pub fn written_conf_mut(&mut self) -> Option<&mut String> {
+        self.written_conf()?;
+        match self {
+            Action::Restart { conf, .. } => conf.as_mut(),
+            Action::WriteConf { conf, .. } => Some(conf),
+            Action::AddNode { node } => node.conf.as_mut(),
+            _ => None,
+        }
+    }
+
+    /// `restart NODE as VERSION`: the node keeps its files and its configuration.
+    pub fn restart_as(node: &str, version: Version) -> Action {
+        Op::restart_as(node, version).into()
+    }
+
+    /// The version that it names for its node. The node may have that version already.
+    pub fn version(&self) -> Option<Version> {
+        self.op().version()
+    }
+
+    /// `size`, `host` or `supervise` during a run, for a node or for [`ALL_NODES`].
+    pub fn set_machine(node: &str, change: &MachineChange) -> Action {
+        Action::WriteConf { node: node.to_owned(), conf: change.comment() }
+    }
+
+    /// The inverse of [`Action::set_machine`]. Such an action has no [`Action::written_conf`].
+    pub fn machine_change(&self) -> Option<(&str, MachineChange)> {
+        let Action::WriteConf { node, conf } = self else { return None };
+        let (Mark::Machine(part), Ok(words)) = Mark::in_line(conf)? else { return None };
+        let change = MachineChange::parse(part, words).ok()?;
+        (change.comment() == *conf).then_some((node, change))
+    }
+
+    /// The same without the bytes of a file that it uploads, for those who only tell of it.
+    pub fn without_bytes(&self) -> Action {
+        match self {
+            Action::Upload { node, path, body: FileBody::Bytes(_) } => {
+                Action::Upload { node: node.clone(), path: path.clone(), body: FileBody::default() }
+            }
+            other => other.clone(),
+        }
+    }
+
+    /// The bytes that it holds besides itself.
+    pub(crate) fn heap_len(&self) -> usize {
+        match self {
+            Action::Send { bytes, .. } => bytes.len(),
+            Action::TypeLine { line, .. } => line.len(),
+            Action::WriteConf { conf, .. } => conf.len(),
+            Action::StartApp { code, sent, .. } => code.len() + sent.len(),
+            Action::AddNode { node } => size_of::<NewNode>() + node.conf.as_ref().map_or(0, String::len),
+            Action::Upload { body, .. } => body.lens().0 as usize + 64,
+            Action::StartWorkload { .. } => size_of::<Workload>() + 64,
+            Action::MoveSlots { slots, .. } => size_of_val(slots.as_slice()) + 64,
+            _ => 64,
+        }
+    }
+}
+
+/// An action with its place in the run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ActionRecord {
+    /// The virtual instant in microseconds.
+    pub at_us: u64,
+    /// How many events had happened.
+    pub after_events: u64,
+    /// What was done.
+    #[serde(flatten)]
+    pub action: Action,
+}
