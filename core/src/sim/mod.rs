@@ -9,14 +9,9 @@
 //!
 //! All other modules and re-exports on this page are for tools that drive or display a simulation. A test does not need them.
 //!
-//! [`world::World`] is the whole of it: a queue of events (`queue`), processes with their [`program`]s and clocks ([`process`], `clock`), disks with a page
-//! cache ([`disk`]), a network with TCP ([`net`], [`tcp`]), clients ([`client`]: plain ones, [`terminal`]s, the operator that
-//! [`form`]s a cluster), what can be done to it ([`fault`]), what happened ([`trace`]), how it looks ([`view`]), where every
-//! acknowledged write is ([`ledger`]) and whether what must hold does ([`check`]). A [`timeline::Timeline`] owns a world and can
-//! take it back to any instant; a [`testbed::Testbed`] serves the tests of other programs. [`World::peek`] asks a node something without touching the run, and
-//! [`World::hand_over`] gives its state to a real server.
-//!
-//! Faults act on the boundary of a node alone ([`crate::host`]): on messages, disk operations, time and process life.
+//! A [`World`] is one simulation. Its parts are in layers, one folder each, and ARCHITECTURE.md explains them. A [`Timeline`] owns a world
+//! and can rewind it. [`World::peek`] asks a node something without changing the run, and [`World::hand_over`] exports its state for a real
+//! server.
 
 // A released name. Every build has workloads, ledger and checkers.
 #[doc(hidden)]

@@ -9,7 +9,7 @@ pub use crate::sim::observers::{ledger, users};
 #[cfg(feature = "kubernetes")]
 #[doc(hidden)]
 pub use crate::sim::platforms::kubernetes;
-pub use crate::sim::processes::{process, size, startup, supervisor};
+pub use crate::sim::processes::{process, size, supervisor};
 pub use crate::sim::support::{chunks, histogram};
 pub use crate::sim::world::{handover, recorder};
 
@@ -59,7 +59,8 @@ pub mod form {
 
 /// A host's memory.
 pub mod memory {
-    pub use crate::sim::model::observation::{ABORT_EXIT_CODE, OOM_EXIT_CODE};
+    pub use crate::sim::model::life::ABORT_EXIT_CODE;
+    pub use crate::sim::model::life::OOM_EXIT_CODE;
     pub use crate::sim::processes::memory::*;
 }
 
@@ -108,7 +109,7 @@ pub mod slot_move {
 /// What happened in a world, and a running hash over all of it.
 pub mod trace {
     pub use crate::sim::machines::trace::*;
-    pub use crate::sim::model::observation::Life;
+    pub use crate::sim::model::life::Life;
     pub use crate::sim::model::op::Channel;
     pub use crate::sim::observers::explain;
     pub use crate::sim::observers::explain::{Question, Why};
@@ -134,3 +135,6 @@ pub mod zones {
     pub use crate::sim::observers::zone_loss::{Voters, ZoneLoss};
     pub use crate::sim::processes::zones::*;
 }
+
+#[doc(hidden)]
+pub use crate::sim::compat::startup;

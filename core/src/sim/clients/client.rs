@@ -363,7 +363,7 @@ impl Clients {
         let host =
             link.conn.filter(|_| sizes.has_declared_size()).and_then(|conn| hosts.net.host_at(conn, 1));
         host.and_then(|host| hosts.procs.get(host as usize)).is_some_and(|process| {
-            process.life == crate::sim::model::observation::Life::Running
+            process.life == crate::sim::model::life::Life::Running
                 && (hosts.s.now_us < process.busy_until_us || process.stalled())
         })
     }

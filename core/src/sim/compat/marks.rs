@@ -6,9 +6,8 @@
 //! The released actions cannot grow, so an action that changes only such a property carries the mark in its field `conf`. Read that field
 //! with [`Op::written_conf`], which is `None` for these.
 
-use crate::sim::compat::action::Action;
+use crate::sim::compat::startup;
 use crate::sim::model::machine::{Machine, MachinePart};
-use crate::sim::processes::startup;
 use crate::sim::support::text::nearest;
 use crate::version::Version;
 

@@ -1,11 +1,18 @@
-//! Compat.
+//! The boundary to the released types and formats.
+//!
+//! Programs match the released enums exhaustively and build the released structs by their fields, so these cannot grow. Whatever came later
+//! is encoded in them: as a comment in a configuration, or as a special value. Only this layer knows how. Each conversion is lossless,
+//! because a run's hash covers the text of its actions and the bytes of its files.
 
 pub(crate) mod action;
 pub(crate) mod fault;
+pub(crate) mod machine;
 pub(crate) mod manifest;
 pub mod marks;
 pub mod sentinels;
 pub mod setup;
+#[doc(hidden)]
+pub mod startup;
 pub mod versions;
 
 /// Declares a released enum, with conversions between its variants and those of the model's enum that have the same names.

@@ -1,4 +1,4 @@
-//! Sentinels in a world: how a setup gets them, and what they believe.
+//! Setups with replicas and Sentinels.
 
 use crate::config::{Config, SENTINEL_PORT};
 use crate::sentinel::view::Place;

@@ -2,7 +2,6 @@
 //!
 //! A configuration names its version in a [mark](crate::sim::compat::marks), which its host remembers.
 
-use crate::sim::compat::action::Action;
 use crate::sim::compat::marks::Mark;
 use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::model::op::NewNode;

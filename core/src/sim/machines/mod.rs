@@ -1,4 +1,6 @@
-//! Machines.
+//! Machines: the event queue, clocks, the network, TCP and disks. They carry bytes, and know nothing of the programs that use them.
+//!
+//! The trace is here too, because the hash of a run covers every byte that they carry.
 
 pub(crate) mod clock;
 pub(crate) mod content;

@@ -1,9 +1,12 @@
-//! Model.
+//! The model: what is deployed, what can be done to it, and what is observed. It is data, and changes no world.
+//!
+//! The simulator and the tools speak in these types. They can grow in any release, unlike their released forms in `compat`.
 
 pub(crate) mod deployment;
 pub mod fault;
 pub mod files;
 pub(crate) mod hardware;
+pub(crate) mod life;
 pub mod machine;
 pub(crate) mod observation;
 pub(crate) mod op;
@@ -11,4 +14,5 @@ pub(crate) mod program;
 pub(crate) mod workload;
 
 pub use fault::FaultKind;
+pub use observation::{ContainerEvent, Observation, PodChange, ProbeKind, SupervisorEvent};
 pub use op::Op;

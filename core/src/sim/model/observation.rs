@@ -1,55 +1,213 @@
-//! Observations.
+//! Observations: what a supervisor or Kubernetes has done or noticed, as data. A server reports its own as [`Event`](crate::event::Event)s.
+//!
+//! Each one also becomes a line in its node's log. Tools decide by the data, so its wording changes no verdict. It does change the hash
+//! of a run, which covers every log line.
 
-use serde::{Deserialize, Serialize};
+#![allow(missing_docs)] // each variant's sentence is in its `Display`
 
-/// Whether a process lives.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(tag = "state", rename_all = "kebab-case")]
-pub enum Life {
-    /// It runs.
-    Running,
-    /// It is stopped (SIGSTOP); its kernel goes on.
-    Paused,
-    /// It was killed (SIGKILL); the page cache of its host is intact.
-    Killed,
-    /// Its host has no power.
-    PowerLost,
-    /// It ended by itself.
+use crate::host::LogLevel;
+use crate::sim::support::units::show_time;
+use std::fmt;
+
+/// What a supervisor's lines in a node's log begin with.
+pub const SUPERVISOR_PREFIX: &str = "supervisor: ";
+/// What the lines of Kubernetes in a node's log begin with.
+pub const KUBERNETES_PREFIX: &str = "kubernetes: ";
+/// What the trace record of a lookup that hangs begins with. No log has that line.
+pub(crate) const LOOKUP_PREFIX: &str = "getaddrinfo: ";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Observation {
+    Supervisor(SupervisorEvent),
+    Pod(PodChange),
+    Container { name: String, event: ContainerEvent },
+    LookupHangs { name: String },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SupervisorEvent {
+    Healthy,
+    CheckFailed { failures: u32, limit: u32, output: String },
+    Unhealthy { is_stopped: bool },
+    StopTimeoutOver,
+    RestartScheduled { code: i32, delay_us: u64 },
+    GaveUp { code: i32, restarts: u32 },
+    Restarting { restarts: u32 },
+    NotStartedAtBoot,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PodChange {
+    Unschedulable { why: String },
+    Scheduled { machine: String },
+    SandboxCreated { ip: String },
+    Ready,
+    NotReady,
+    Deleting,
+    NotSimulated { what: String },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ContainerEvent {
+    Started,
+    PostStartFailed,
+    /// `failures` is 0 if the probe was failing already. At `limit`, a startup or liveness probe stops the container.
+    ProbeFailed {
+        kind: ProbeKind,
+        failures: u32,
+        limit: u32,
+        output: String,
+    },
+    Stopping,
+    PreStopFinished,
+    PreStopFailed,
+    PreStopTimedOut,
+    SigtermNotForwarded,
+    SigtermIgnored,
+    GracePeriodOver,
     Exited {
-        /// The exit code.
         code: i32,
     },
-    /// It refused to start.
-    Refused {
-        /// What redis-server prints before it exits.
-        reason: String,
+    BackOff {
+        code: i32,
+        delay_us: u64,
     },
 }
 
-impl Life {
-    /// Whether there is a process (running or stopped).
-    pub fn has_process(&self) -> bool {
-        matches!(self, Life::Running | Life::Paused)
+/// In the order of a container's probes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProbeKind {
+    Startup,
+    Liveness,
+    Readiness,
+}
+
+impl Observation {
+    /// Returns its line in a node's log.
+    pub fn log_line(&self) -> String {
+        let prefix = match self {
+            Observation::Supervisor(_) => SUPERVISOR_PREFIX,
+            Observation::Pod(_) | Observation::Container { .. } => KUBERNETES_PREFIX,
+            Observation::LookupHangs { .. } => LOOKUP_PREFIX,
+        };
+        format!("{prefix}{self}")
+    }
+
+    /// What follows an exit is no warning, because a process's last warning must say why it has exited.
+    pub(crate) fn level(&self) -> LogLevel {
+        use SupervisorEvent::{CheckFailed, NotStartedAtBoot, StopTimeoutOver, Unhealthy};
+        match self {
+            Observation::Supervisor(
+                CheckFailed { .. } | Unhealthy { .. } | StopTimeoutOver | NotStartedAtBoot,
+            )
+            | Observation::LookupHangs { .. } => LogLevel::Warning,
+            _ => LogLevel::Notice,
+        }
     }
 }
 
-/// The exit code of a process that the OOM killer has ended: 128 + SIGKILL.
-pub const OOM_EXIT_CODE: i32 = 137;
-/// The exit code of a server whose allocation has failed: 128 + SIGABRT.
-pub const ABORT_EXIT_CODE: i32 = 134;
+impl fmt::Display for Observation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&match self {
+            Observation::Supervisor(event) => event.text(),
+            Observation::Pod(change) => change.text(),
+            Observation::Container { name, event } => event.text(name),
+            Observation::LookupHangs { name } => name.clone(),
+        })
+    }
+}
 
-impl Life {
-    /// Returns true if the OOM killer has ended the process.
-    pub fn is_oom_kill(&self) -> bool {
-        *self == Life::Exited { code: OOM_EXIT_CODE }
+impl SupervisorEvent {
+    fn text(&self) -> String {
+        match self {
+            Self::Healthy => "the process is healthy".into(),
+            Self::CheckFailed { failures, limit, output } => {
+                format!("health check failed ({failures} of {limit}): {output}")
+            }
+            Self::Unhealthy { is_stopped: true } => "the process is unhealthy, sending SIGTERM".into(),
+            Self::Unhealthy { is_stopped: false } => "the process is unhealthy".into(),
+            Self::StopTimeoutOver => "the stop timeout is over, sending SIGKILL".into(),
+            Self::RestartScheduled { code, delay_us } => {
+                format!("exit code {code}, restarting in {}", show_time(*delay_us))
+            }
+            Self::GaveUp { code, restarts } => {
+                format!("exit code {code}, giving up after restart {restarts}")
+            }
+            Self::Restarting { restarts } => format!("starting the process (restart {restarts})"),
+            Self::NotStartedAtBoot => {
+                "the host has booted; of the restart policies, only `always` starts the process then".into()
+            }
+        }
+    }
+}
+
+impl PodChange {
+    fn text(&self) -> String {
+        match self {
+            Self::Unschedulable { why } => why.clone(),
+            Self::Scheduled { machine } => format!("Successfully assigned the pod to {machine}"),
+            Self::SandboxCreated { ip } => format!("The pod has the address {ip}"),
+            Self::Ready => "The pod is ready".into(),
+            Self::NotReady => "The pod is not ready".into(),
+            Self::Deleting => "The pod is being deleted".into(),
+            Self::NotSimulated { what } => format!("Not simulated: {what}"),
+        }
     }
 
-    /// Returns how a lack of memory has ended the process, as words that follow its name.
-    pub fn memory_words(&self) -> Option<&'static str> {
+    /// Returns the reason of its Kubernetes event, and whether that is a warning.
+    pub(crate) fn reason(&self) -> (&'static str, bool) {
         match self {
-            Life::Exited { code: OOM_EXIT_CODE } => Some("was killed by the OOM killer"),
-            Life::Exited { code: ABORT_EXIT_CODE } => Some("aborted because an allocation failed"),
-            _ => None,
+            Self::Unschedulable { .. } => ("FailedScheduling", true),
+            Self::Scheduled { .. } => ("Scheduled", false),
+            Self::SandboxCreated { .. } => ("SandboxCreated", false),
+            Self::Ready => ("Ready", false),
+            Self::NotReady => ("NotReady", false),
+            Self::Deleting => ("Deleting", false),
+            Self::NotSimulated { .. } => ("FailedSimulation", true),
+        }
+    }
+}
+
+impl ContainerEvent {
+    fn text(&self, name: &str) -> String {
+        match self {
+            Self::Started => format!("Started container {name}"),
+            Self::PostStartFailed => format!("The postStart hook of container {name} failed"),
+            Self::ProbeFailed { kind, failures, limit, output } => {
+                let count = if *failures > 0 { format!(" ({failures} of {limit})") } else { String::new() };
+                format!("{kind:?} probe of container {name} failed{count}: {output}")
+            }
+            Self::Stopping => format!("Stopping container {name}"),
+            Self::PreStopFinished => format!("The preStop hook of container {name} has finished"),
+            Self::PreStopFailed => format!("The preStop hook of container {name} failed"),
+            Self::PreStopTimedOut => format!("The preStop hook of container {name} used up the grace period"),
+            Self::SigtermNotForwarded => {
+                format!("The shell of container {name} does not pass SIGTERM on to its server")
+            }
+            Self::SigtermIgnored => format!("The script of container {name} ignores SIGTERM"),
+            Self::GracePeriodOver => format!("The grace period is over, sending SIGKILL to container {name}"),
+            Self::Exited { code } => format!("Container {name} exited with code {code}"),
+            Self::BackOff { code, delay_us } => format!(
+                "Back-off {} restarting failed container {name} (exit code {code})",
+                show_time(*delay_us)
+            ),
+        }
+    }
+
+    /// As [`PodChange::reason`].
+    pub(crate) fn reason(&self) -> (&'static str, bool) {
+        match self {
+            Self::Started => ("Started", false),
+            Self::PostStartFailed => ("FailedPostStartHook", true),
+            Self::ProbeFailed { .. } => ("Unhealthy", true),
+            Self::PreStopFailed | Self::PreStopTimedOut => ("FailedPreStopHook", true),
+            Self::Stopping
+            | Self::PreStopFinished
+            | Self::SigtermNotForwarded
+            | Self::SigtermIgnored
+            | Self::GracePeriodOver => ("Killing", false),
+            Self::Exited { .. } => ("Exited", false),
+            Self::BackOff { .. } => ("BackOff", true),
         }
     }
 }

@@ -2,7 +2,6 @@
 //!
 //! A world records each one with its time and the number of events before it, so the same setup and list replay byte for byte.
 
-use crate::sim::compat::fault::Fault;
 use crate::sim::model::fault::{FaultKind, Link, Scope};
 use crate::sim::model::files::FileBody;
 use crate::sim::model::machine::change::MachineChange;

@@ -1,6 +1,5 @@
 //! The settings of a workload. `clients::workload` runs it.
 
-use crate::sim::model::op::Op;
 use serde::{Deserialize, Serialize};
 
 /// How many clients a workload can have.

@@ -4,7 +4,8 @@ use crate::event::{Event, Opinion, SaveKind, SentinelEvent};
 use crate::sim::compat::action::Action;
 use crate::sim::machines::trace::{BusKind, TraceKind, TraceRecord, sentinel, vote_of};
 use crate::sim::model::fault::Scope;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
+use crate::sim::model::observation::LOOKUP_PREFIX;
 use crate::sim::model::op::{Channel, Op, Target};
 use crate::sim::observers::obstacle::Explainer;
 use crate::sim::processes::lookup;
@@ -304,7 +305,7 @@ impl Explainer<'_> {
             K::Command { client: c, text } => format!("{} sent the command {text}", client(c)),
             K::Reply { client: c, text, error: false } => format!("{} got the reply {text}", client(c)),
             K::Reply { client: c, text, error: true } => format!("{} got the error {text}", client(c)),
-            K::Log { node, text, .. } => match lookup::name_in_record(text) {
+            K::Log { node, text, .. } => match text.strip_prefix(LOOKUP_PREFIX) {
                 Some(name) => lookup::sentence(host(node), name),
                 None => match text.strip_prefix(LOG_PREFIX) {
                     Some(text) => format!("{}'s supervisor: {text}", host(node)),

@@ -1,4 +1,6 @@
-//! Observers.
+//! Observers: the ledger, the checkers, the record of calls, and explanations.
+//!
+//! They never change a run, so its hash is the same with and without them. `watch` has the hooks that the world calls.
 
 pub mod calls;
 pub mod check;

@@ -5,7 +5,7 @@ use crate::sim::machines::disk::FileShares;
 use crate::sim::machines::net::rules::PathState;
 use crate::sim::machines::tcp::InFlight;
 use crate::sim::model::fault::effect::DiskTrouble;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::processes::faults::FaultEntry;
 use crate::sim::processes::hosts::Hosts;
 use serde::Serialize;

@@ -1,7 +1,6 @@
-//! Who looks over a world's shoulder: the [`Ledger`], the [`Checker`] and the observer of [`Calls`].
+//! The hooks of the [`Ledger`], the [`Checker`] and the record of [`Calls`].
 //!
-//! The world tells both what passes the boundary of a node. They never change a run: what a node tells an observer alone is no
-//! part of the trace, and the hash is the same whether they are there or not.
+//! The world calls them with everything that crosses the boundary of a node. What a node reports only to them is no part of the trace.
 
 use crate::event::Event;
 use crate::host::{ConnId, DiskRequest, Input, OpId, Output};

@@ -2,7 +2,7 @@
 
 use crate::cluster::view::{ClusterView, NodeView};
 use crate::node::Node;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::processes::faults::partition::groups;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::named_masters::{self, Belief};

@@ -2,6 +2,7 @@
 
 use crate::node::Node;
 use crate::sim::compat::marks::Mark;
+use crate::sim::compat::startup;
 use crate::sim::compat::versions::marked;
 use crate::sim::machines::disk::Disk;
 use crate::sim::model::deployment::CONF_PATH;
@@ -9,7 +10,6 @@ use crate::sim::model::machine::{ALL_NODES, Machine, MachineChange};
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::{End, Process};
 use crate::sim::processes::program::Running;
-use crate::sim::processes::startup;
 use crate::version::{Behavior, Version};
 
 /// What a configuration file that has changed can do to what its host remembers.

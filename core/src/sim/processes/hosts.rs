@@ -4,7 +4,7 @@
 
 use crate::cost::CostModel;
 use crate::event::Event;
-use crate::host::Now;
+use crate::host::{LogLevel, Now};
 use crate::node::Node;
 use crate::sentinel::view::{MasterView, Place, SentinelView};
 use crate::sim::compat::manifest::without_manifest;
@@ -13,9 +13,10 @@ use crate::sim::drivers::scenario::show_name;
 use crate::sim::machines::disk::DurableChange;
 use crate::sim::machines::net::Net;
 use crate::sim::machines::queue::{Ev, Sched};
-use crate::sim::machines::trace::{self, Tag, TraceKind};
+use crate::sim::machines::trace::{Tag, TraceKind};
 use crate::sim::model::deployment::CONF_PATH;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
+use crate::sim::model::observation::Observation;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::conf::MarkChange;
 use crate::sim::processes::faults::Faults;
@@ -213,17 +214,32 @@ impl Hosts {
         self.setup.cpu.model() == CostModel::Original
     }
 
-    pub fn log(&mut self, index: u32, level: crate::host::LogLevel, text: String) {
+    /// Adds a line of a program or of the kernel to a node's log.
+    pub fn log(&mut self, index: u32, level: LogLevel, text: String) {
+        self.append_log(index, level, text, None);
+    }
+
+    /// Logs an observation, and makes its trace record the cause of what follows. Returns that record.
+    pub fn observe(&mut self, index: u32, what: Observation) -> u64 {
+        self.append_log(index, what.level(), what.log_line(), Some(what));
+        self.s.trace.cause = self.s.trace.last_id();
+        self.s.trace.cause
+    }
+
+    fn append_log(&mut self, index: u32, level: LogLevel, text: String, what: Option<Observation>) {
         let now = self.s.now_us;
         self.s.trace.fold(Tag::Log, now, u64::from(index), level as u64);
         self.s.trace.fold_bytes(text.as_bytes());
-        self.s.trace.note(now, || TraceKind::Log { node: index, level, text: trace::cut(text.clone()) });
+        self.s.trace.note_log(now, index, level, &text, what.as_ref());
         self.log_lines += 1;
         if let Some(logged) = &mut self.logged {
             logged.push(index);
         }
         let process = &mut self.procs[index as usize];
         let wall_us = process.clock.now(now).wall_us;
+        if let Some(what) = what {
+            process.observations.push((self.log_lines, what));
+        }
         process.keep_log_line(LogLine {
             number: self.log_lines,
             at_us: now,

@@ -3,17 +3,14 @@
 //! A program marks each lookup that hangs in the outputs of its turn ([`crate::host::resolver`]). The host executes the outputs up to a
 //! mark, and stops the whole process for the resolver's timeout: the other outputs, all inputs and all timers wait.
 
+use crate::host::Listener;
 use crate::host::resolver::{LookupError, Resolver, TIMEOUT_US};
-use crate::host::{Listener, LogLevel};
 use crate::sim::machines::net::dns::{Dns, DnsRule};
-use crate::sim::machines::trace::{TraceKind, cut};
+use crate::sim::model::observation::Observation;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::program::sentinel::update_resolvers;
 use crate::sim::support::text::seconds;
 use std::rc::Rc;
-
-/// What the name follows in the trace record of a lookup that hangs. No log has that line.
-const RECORD_PREFIX: &str = "getaddrinfo: ";
 
 /// The lookup that a process is blocked in.
 #[derive(Clone, Debug)]
@@ -21,11 +18,6 @@ pub(crate) struct Lookup {
     name: String,
     /// The ports that a starting Sentinel opens once it has looked up the names in its configuration.
     unopened: Vec<(u16, Listener)>,
-}
-
-/// Returns the name if the text of a trace record tells of a lookup that hangs.
-pub(crate) fn name_in_record(text: &str) -> Option<&str> {
-    text.strip_prefix(RECORD_PREFIX)
 }
 
 /// Returns the sentence of such a record.
@@ -80,11 +72,8 @@ pub(crate) fn block_in_lookup(hosts: &mut Hosts, index: u32, name: String) -> bo
     if !hangs && process.lookup.is_some() {
         return false;
     }
-    hosts.s.trace.cause = hosts.s.trace.note(now, || TraceKind::Log {
-        node: index,
-        level: LogLevel::Warning,
-        text: cut(format!("{RECORD_PREFIX}{name}")),
-    });
+    let hang = Observation::LookupHangs { name: name.clone() };
+    hosts.s.trace.cause = hosts.s.trace.note_log(now, index, hang.level(), &hang.log_line(), Some(&hang));
     let unopened = process.lookup.take().map(|before| before.unopened).unwrap_or_default();
     process.lookup = Some(Box::new(Lookup { name, unopened }));
     process.busy_until_us = now + TIMEOUT_US;

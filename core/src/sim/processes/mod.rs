@@ -1,4 +1,7 @@
-//! Processes.
+//! Processes, and what their hosts do to them: faults, supervisors, memory limits and blocking calls.
+//!
+//! `hosts` has the state. The other modules are functions on it. One that needs a process started, ended or given a turn returns that to
+//! the world, because the higher layers must hear of it too.
 
 pub(crate) mod backlog;
 pub(crate) mod blocked;
@@ -14,8 +17,7 @@ pub(crate) mod origin;
 pub mod process;
 pub mod program;
 pub mod size;
-#[doc(hidden)]
-pub mod startup;
+pub(crate) mod startup;
 pub mod supervisor;
 pub(crate) mod tape;
 pub mod zones;

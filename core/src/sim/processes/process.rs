@@ -7,8 +7,9 @@ use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::machines::clock::Clock;
 use crate::sim::machines::disk::Disk;
 use crate::sim::model::fault::Unsynced;
+use crate::sim::model::life::Life;
 use crate::sim::model::machine::Machine;
-use crate::sim::model::observation::Life;
+use crate::sim::model::observation::Observation;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::lookup::Lookup;
 use crate::sim::processes::memory::MemoryRecord;
@@ -105,6 +106,8 @@ pub(crate) struct Process {
     /// What ended its last process, where [`Life`] does not say it: words that follow its name.
     pub ended_by: Option<&'static str>,
     pub log: Chunks<LogLine>,
+    /// The observations among the lines of `log`, each with its number.
+    pub observations: Chunks<(u64, Observation)>,
     pub zone: Option<Rc<str>>,
     /// It is a container of a pod, so the kubelet starts it.
     pub is_pod: bool,
@@ -156,6 +159,7 @@ impl Process {
             supervision: Supervision::default(),
             ended_by: None,
             log: Default::default(),
+            observations: Default::default(),
             zone: None,
             is_pod: false,
             has_conf_file: true,
@@ -230,8 +234,18 @@ impl Process {
         self.wake_at_us = None;
     }
 
+    /// Returns the observation that a line of its log was made from.
+    pub fn observation(&self, line: &LogLine) -> Option<&Observation> {
+        let (number, what) =
+            self.observations.get(self.observations.partition_point(|it| it.0 < line.number))?;
+        (*number == line.number).then_some(what)
+    }
+
     pub fn keep_log_line(&mut self, line: LogLine) {
         if self.log.len() == LOG_LINES_MAX {
+            if self.observations.get(0).map(|it| it.0) == self.log.get(0).map(|line| line.number) {
+                self.observations.drop_first();
+            }
             self.log.drop_first();
         }
         self.log.push(line);

@@ -3,18 +3,12 @@
 //! A simulated node has only a writable configuration file. An import marks what returns (`sim::marks`). The host
 //! keeps the configuration that had the marks, and puts those settings back into the file whenever the process starts.
 
-use crate::sim::compat::marks::{self, Mark};
+use crate::sim::compat::marks::{self};
+use crate::sim::compat::startup::{ADOPTED, WHOLE_FILE, marked_in};
 use crate::sim::model::deployment::CONF_PATH;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
 use std::rc::Rc;
-
-/// How the marks start. [`WHOLE_FILE`] or the name of a directive follows, but never a value: that may be a secret.
-pub const MARK: &str = "# vitrine: at every start: ";
-/// The mark for a file that every start replaces, or that the server cannot write.
-pub const WHOLE_FILE: &str = "this file";
-/// A file that is written with this line replaces the container's arguments too.
-pub const ADOPTED: &str = "# vitrine: at every start: as edited";
 
 /// What a container starts from.
 #[derive(Clone)]
@@ -32,11 +26,6 @@ fn last_line<'a>(conf: &'a str, directive: &str) -> Option<&'a str> {
     let start = format!("{directive} ");
     let fits = |line: &&str| line.get(..start.len()).is_some_and(|it| it.eq_ignore_ascii_case(&start));
     conf.lines().map(str::trim).rfind(fits)
-}
-
-/// Returns the words of a configuration's marks.
-pub(crate) fn marked_in(conf: &str) -> Vec<String> {
-    Mark::Startup.words(conf).flatten().map(str::to_owned).collect()
 }
 
 impl Source {

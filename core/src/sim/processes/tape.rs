@@ -3,7 +3,7 @@
 use crate::event::Event;
 use crate::sim::compat::action::Action;
 use crate::sim::compat::fault::Fault;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::support::chunks::Chunks;
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! Support.
+//! Containers and text helpers that know nothing of a simulation.
 
 pub mod chunks;
 pub mod histogram;

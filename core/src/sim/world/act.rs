@@ -4,8 +4,6 @@ use super::World;
 use crate::sim::clients::app::AppState;
 use crate::sim::clients::client::ClientEvent;
 use crate::sim::compat::action::{Action, ActionRecord, ConfChange};
-use crate::sim::drivers::scenario::line_of;
-use crate::sim::drivers::scenario::parts::A;
 use crate::sim::machines::trace::{Tag, TraceKind};
 use crate::sim::model::files::FileBody;
 use crate::sim::model::op::Op;

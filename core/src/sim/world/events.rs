@@ -10,7 +10,7 @@ use crate::sim::compat::action::ActionRecord;
 use crate::sim::machines::net::{Mail, Notice, Owner};
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::deployment::Formation;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::observers::ledger::UNFOLDED_US;
 use crate::sim::processes::backlog;
 use crate::sim::support::chunks::Chunks;

@@ -1,14 +1,13 @@
 //! Begins and ends faults, and applies the list of active faults (`processes::faults`) to processes and the network.
 
 use super::World;
-use crate::sim::compat::fault::Fault;
 use crate::sim::machines::net::rules::Rule;
 use crate::sim::machines::trace::{Tag, TraceKind};
 use crate::sim::model::fault::effect::{
     Aspect, Begun, DiskTrouble, Effect, Ending, LinkEffect, ProcessTrouble,
 };
 use crate::sim::model::fault::{FaultKind, Scope, Shape};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::processes::faults::{self, Active};
 use crate::sim::processes::tape::TapeKind;
 use crate::sim::processes::{lookup, supervisor};

@@ -12,7 +12,7 @@ use crate::sim::machines::net::Notice;
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::deployment::CONF_PATH;
 use crate::sim::model::fault::Unsynced;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::model::program::Ports;
 use crate::sim::processes::conf::{MarkChange, announce_newer_peers};
 use crate::sim::processes::process::{End, Restart};

@@ -13,7 +13,7 @@ use crate::sim::machines::disk;
 use crate::sim::machines::net::Owner;
 use crate::sim::machines::queue::Ev;
 use crate::sim::machines::trace::{Tag, TraceKind};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::processes::memory::{self, Victim};
 use crate::sim::processes::process::PENDING_LEN_MAX;
 use crate::sim::processes::program::Running;

@@ -2,14 +2,13 @@
 
 use super::World;
 use crate::sim::compat::action::{Action, ConfChange};
-use crate::sim::compat::fault::Fault;
 use crate::sim::compat::marks;
 use crate::sim::model::deployment::{CONF_PATH, NODES_MAX, is_shared};
 use crate::sim::model::fault::limits::{FLIPS_MAX, LASTING_US_MAX};
 use crate::sim::model::fault::{ANY_HOST, FAULTS_MAX, FaultKind, LATENCY_US_MAX, Scope, Shape};
 use crate::sim::model::files::check_path;
+use crate::sim::model::life::Life;
 use crate::sim::model::machine::Machine;
-use crate::sim::model::observation::Life;
 use crate::sim::model::op::{LINE_LEN_MAX, Op, Target};
 use crate::sim::platforms::kubernetes;
 use crate::sim::processes::conf::plan_machines;

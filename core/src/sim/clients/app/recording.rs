@@ -5,7 +5,6 @@
 
 use super::first_key;
 use crate::sim::clients::client::Clients;
-use crate::sim::compat::action::Action;
 use crate::sim::model::op::Op;
 use crate::sim::support::chunks::Chunks;
 use std::fmt::Write;

@@ -7,7 +7,6 @@ use super::grammar::{Group, Kind, Part, Verb, render_parts, row, show_name};
 use super::matcher::Matcher;
 use super::parts::{NODE, node, with_node};
 use super::{Command, Head, Scenario, TimedCommand, When, base64url, lex};
-use crate::sim::compat::action::Action;
 use crate::sim::model::files::{FileBody, GENERATED_LEN_MAX, Generated, KeyClass, KeyKind, check_path};
 use crate::sim::model::op::Op;
 use crate::sim::world::World;

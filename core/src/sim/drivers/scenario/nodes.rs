@@ -4,7 +4,6 @@ use super::args::Args;
 use super::grammar::{Group, Kind, Part, Verb, row};
 use super::parts::{NODE, node};
 use super::{Command, versions};
-use crate::sim::compat::action::Action;
 use crate::sim::model::op::{NewNode, Op};
 use crate::version::Version;
 use Part::{Arg, Opt, Word};

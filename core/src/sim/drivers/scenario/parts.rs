@@ -1,10 +1,7 @@
 //! Parts that several rows share, and how their arguments are read and written.
 
-use super::Command;
 use super::args::Args;
 use super::grammar::{Kind, Part};
-use crate::sim::compat::action::Action;
-use crate::sim::compat::fault::Fault;
 use crate::sim::model::fault::{Delay, Direction, FaultKind, Link};
 use Part::{Arg, Opt, Word};
 

@@ -3,7 +3,7 @@
 use super::grammar::{Group, Kind, Part, Verb};
 use super::tool::Tool;
 use super::{carried, code, expect, head, kubernetes, machine, nodes, verbs, versions, workload};
-use crate::sim::model::fault::{DECLARED, dns};
+use crate::sim::model::fault::DECLARED;
 use std::sync::LazyLock;
 use vitrine_collections::OrdSet;
 

@@ -5,7 +5,6 @@
 use super::grammar::{Group, Kind, Part, Verb, render_args};
 use super::{table, verbs};
 use crate::sim::compat::action::Action;
-use crate::sim::compat::fault::Fault;
 use crate::sim::model::fault::FaultKind;
 use crate::sim::model::op::Op;
 

@@ -7,7 +7,6 @@ use super::grammar::{self, Group, Kind, Part, Verb};
 use super::parts::*;
 use super::tool::{Ask, Fit, IN_FILE, WAY, WORDS, ask, choose, tool};
 use super::{Command, TimeCommand, Whom, versions};
-use crate::sim::compat::action::Action;
 use crate::sim::machines::trace::TraceClass;
 use crate::sim::model::fault::Scope;
 use crate::sim::model::op::{Channel, Login, Op, Target};

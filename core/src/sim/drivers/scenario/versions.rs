@@ -7,7 +7,7 @@ use super::grammar::{Group, Kind, Part, Verb, row};
 use super::parts::{FOR, NODE, node};
 use super::{Command, Condition, Expect, Head, lex};
 use crate::sim::compat::setup::{NodeSetup, Setup};
-use crate::sim::compat::versions::{join, marked, split, without_marks};
+use crate::sim::compat::versions::{marked, without_marks};
 use crate::sim::support::text::quote;
 use crate::version::Version;
 use Part::{Arg, Opt, Word};

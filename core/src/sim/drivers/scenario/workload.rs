@@ -3,10 +3,8 @@
 //! What is at its default is not written. [`line_of_workload`] takes the value apart without `..`: a new option does not compile without
 //! its words.
 
-use super::Command;
 use super::args::Args;
 use super::grammar::{Group, Kind, Make, Part, Verb};
-use crate::sim::compat::action::Action;
 use crate::sim::model::op::Op;
 use crate::sim::model::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
 use Part::{Arg, Either, Opt, Word};

@@ -10,7 +10,6 @@
 use super::{Complaint, Deed, Finding};
 use crate::sim::clients::workload::draw::Op;
 use crate::sim::clients::workload::history::{Outcome, Seen, WriteId};
-use crate::sim::compat::action::Action;
 use crate::sim::model;
 use crate::sim::model::workload::Workload;
 use crate::sim::observers::check::linear::{self, Did, Staleness, Verdict as Order};

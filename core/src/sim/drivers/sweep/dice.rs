@@ -1,7 +1,6 @@
 //! What the sweep throws to get faults. How each is drawn stands with its declaration ([`crate::sim::model::fault`]).
 
 use crate::rng::Rng;
-use crate::sim::compat::fault::Fault;
 use crate::sim::model::fault::{DECLARED, Delay, Direction, FaultKind, Link, Shape};
 use std::ops::Range;
 

@@ -6,7 +6,6 @@
 use super::dice::{Dice, Die, SECOND_US};
 use super::{Case, Deed, FIRST_SENTINEL_SEED, membership, upgrades, with_sentinels};
 use crate::rng::Rng;
-use crate::sim::compat::action::Action;
 use crate::sim::compat::setup::Setup;
 use crate::sim::model::fault::Scope;
 use crate::sim::model::op::Op;

@@ -3,7 +3,6 @@
 use crate::cluster::Cluster;
 use crate::node::Node;
 use crate::sentinel::view::{MasterView, Place};
-use crate::sim::compat::action::Action;
 use crate::sim::drivers::scenario::expand;
 use crate::sim::model::fault::Link;
 use crate::sim::model::op::{Channel, Op, Target};

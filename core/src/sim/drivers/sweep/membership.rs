@@ -7,7 +7,6 @@ use super::dice::{Dice, Die, SECOND_US};
 use super::{Case, Deed};
 use crate::node::Node;
 use crate::rng::Rng;
-use crate::sim::compat::action::Action;
 use crate::sim::compat::sentinels::MASTER_NAME;
 use crate::sim::model::op::{NewNode, Op, Target};
 use crate::sim::model::program::ProgramKind;

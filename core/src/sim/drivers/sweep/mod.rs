@@ -29,7 +29,7 @@ use crate::sim::compat::action::Action;
 use crate::sim::compat::setup::Setup;
 use crate::sim::drivers::scenario::{Scenario, expand};
 use crate::sim::model::fault::Scope;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::model::op::{Op, Target};
 use crate::sim::observers::check::linear::Staleness;
 use crate::sim::observers::check::{self, Checks, Rule, Violation};

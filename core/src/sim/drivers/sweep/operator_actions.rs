@@ -7,8 +7,6 @@
 use super::dice::{Dice, Die, SECOND_US};
 use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::compat::action::Action;
-use crate::sim::compat::fault::Fault;
 use crate::sim::model::fault::FaultKind;
 use crate::sim::model::op::Op;
 use vitrine_collections::OrderBy;

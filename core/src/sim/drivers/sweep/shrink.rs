@@ -1,7 +1,6 @@
 //! Making a case that fails small: what is left is what it needs to fail.
 
-use super::{Case, Complaint, Deed, Verdict};
-use crate::sim::compat::action::Action;
+use super::{Case, Complaint, Verdict};
 use crate::sim::model::op::Op;
 use crate::sim::model::workload::Pace;
 

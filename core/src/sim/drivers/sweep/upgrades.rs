@@ -6,7 +6,6 @@
 use super::dice::{Dice, SECOND_US};
 use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::compat::action::Action;
 use crate::sim::model::op::Op;
 use crate::sim::world::World;
 use crate::version::Version::{self, Redis8, Redis70, Redis72, Valkey9};

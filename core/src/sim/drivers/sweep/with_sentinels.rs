@@ -4,8 +4,6 @@ use super::dice::{Dice, SECOND_US};
 use super::{Case, Deed, draw};
 use crate::config::SENTINEL_PORT;
 use crate::rng::Rng;
-use crate::sim::compat::action::Action;
-use crate::sim::compat::fault::Fault;
 use crate::sim::compat::sentinels::{MASTER_NAME, Monitor, default_ip};
 use crate::sim::compat::setup::Setup;
 use crate::sim::model::fault::{FaultKind, Link};

@@ -2,7 +2,6 @@
 
 use super::{Socket, Testbed};
 use crate::sim::clients::app::external::DECLARATION;
-use crate::sim::compat::action::Action;
 use crate::sim::drivers::scenario::Command;
 use crate::sim::model::op::Op;
 use crate::sim::observers::calls::{Call, Ending};

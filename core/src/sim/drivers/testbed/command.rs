@@ -3,7 +3,7 @@
 use super::{Owner, REPLY_WITHIN_US, Socket, Testbed};
 use crate::host::NetError;
 use crate::resp::{Decoder, Value, encode_command, split_requests};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::support::units::show_time;
 use std::collections::VecDeque;
 

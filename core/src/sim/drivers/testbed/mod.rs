@@ -32,9 +32,8 @@ pub use servers::Servers;
 pub use task::Task;
 
 use crate::host::NetError;
-use crate::sim::compat::action::Action;
 use crate::sim::drivers::scenario::{Console, STEPS_MAX, Scenario, TEXT_LEN_MAX, owner_of};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::model::op::Op;
 use crate::sim::processes::process::Process;
 use crate::sim::world::World;

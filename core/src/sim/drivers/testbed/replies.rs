@@ -8,7 +8,7 @@ use super::{Owner, Socket, Testbed};
 use crate::host::{ConnId, Input, Output};
 use crate::node::client::Blocked;
 use crate::resp::show_requests;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::processes::process::Process;
 use vitrine_collections::OrdSet;
 

@@ -6,7 +6,7 @@
 //! this future has not is left out. Numbers of messages mean nothing in another future.
 
 use super::Timeline;
-use crate::sim::compat::action::{Action, ActionRecord};
+use crate::sim::compat::action::ActionRecord;
 use crate::sim::model::op::Op;
 use std::collections::VecDeque;
 

@@ -1,7 +1,7 @@
 //! Two runs side by side at one instant: what became of the nodes, of the data, and of what clients were told.
 
 use super::{BranchId, Place, Timeline};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::observers::ledger::WriteView;
 use crate::sim::processes::process::Process;
 use crate::sim::processes::tape::TapeChange;

@@ -2,8 +2,7 @@
 
 use super::{BranchId, Place, Timeline};
 use crate::event::{Event, Opinion};
-use crate::sim::compat::action::Action;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::model::op::Op;
 use crate::sim::processes::tape::{TapeChange, TapeKind};
 use serde::Serialize;

@@ -9,13 +9,10 @@ use super::sentinel::{Sentinels, tells_failover};
 use super::{ALSO_MAX, BusKind, TraceKind};
 use crate::event::{Event, Opinion, SentinelEvent};
 use crate::host::resolver::TIMEOUT_US;
-use crate::sim::compat::action::Action;
-use crate::sim::compat::fault::Fault;
 use crate::sim::model::fault::{DnsTrouble, FaultKind, Scope};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
+use crate::sim::model::observation::{Observation, SupervisorEvent};
 use crate::sim::model::op::{Channel, Op};
-use crate::sim::processes::lookup::name_in_record;
-use crate::sim::processes::supervisor::is_failed_check;
 use smallvec::SmallVec;
 use vitrine_collections::{OrdMap, OrdSet};
 
@@ -276,14 +273,6 @@ impl Seen {
             TraceKind::Dropped { from, to, .. } => {
                 because.and_all(self.silence(*to, *from).into_iter().take(2))
             }
-            TraceKind::Log { node: at, text, .. } if is_failed_check(text) => {
-                // A pause keeps a process from answering, and a start explains why it is loading.
-                because
-                    .and_all(node(at).map(|known| known.process).into_iter().chain(self.recent_lookup(*at)));
-            }
-            TraceKind::Log { node, text, .. } => {
-                because.mainly(name_in_record(text).and_then(|name| self.hang_of(*node, name)).unwrap_or(0));
-            }
             TraceKind::Closed { peer, .. } => {
                 because.and(node(peer).filter(|n| !n.up).map_or(0, |n| n.process));
             }
@@ -302,6 +291,28 @@ impl Seen {
                     because.mainly(self.sentinels.order_for(*node, *replica));
                 }
                 self.causes_of_event(at_us, *node, event, because);
+            }
+            _ => {}
+        }
+    }
+
+    /// Finds the causes of an observation, and remembers a lookup.
+    pub(super) fn observe(
+        &mut self,
+        (id, at_us): (u64, u64),
+        node: u32,
+        what: &Observation,
+        because: &mut Because,
+    ) {
+        match what {
+            Observation::Supervisor(SupervisorEvent::CheckFailed { .. }) => {
+                // A pause keeps a process from answering, and a start explains why it is loading.
+                let process = self.nodes.get(&node).map(|known| known.process);
+                because.and_all(process.into_iter().chain(self.recent_lookup(node)));
+            }
+            Observation::LookupHangs { name } => {
+                because.mainly(self.hang_of(node, name).unwrap_or(0));
+                self.known(node).lookup = (id, at_us + TIMEOUT_US);
             }
             _ => {}
         }
@@ -462,9 +473,6 @@ impl Seen {
     pub fn learn(&mut self, id: u64, at_us: u64, what: &TraceKind) {
         self.now_us = at_us;
         match what {
-            TraceKind::Log { node, text, .. } if name_in_record(text).is_some() => {
-                self.known(*node).lookup = (id, at_us + TIMEOUT_US);
-            }
             TraceKind::Sent { channel: Channel::Bus, bus: Some(bus), from, to, .. } => {
                 match bus {
                     BusKind::Ping | BusKind::Meet => {

@@ -25,7 +25,8 @@ use crate::sim::compat::action::Action;
 use crate::sim::compat::fault::Fault;
 use crate::sim::machines::net::renumbered;
 use crate::sim::model::fault::FaultKind;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
+use crate::sim::model::observation::Observation;
 use crate::sim::model::op::Channel;
 use crate::sim::support::chunks::Chunks;
 use cause::Seen;
@@ -438,7 +439,28 @@ impl Trace {
     pub(crate) fn note_because(&mut self, at_us: u64, cause: u64, what: impl FnOnce() -> TraceKind) -> u64 {
         self.last_id += 1;
         if self.capacity > 0 {
-            self.keep(at_us, cause, what());
+            self.keep(at_us, cause, what(), None);
+        }
+        self.last_id
+    }
+
+    /// The same for a log line, with the observation that it was made from.
+    pub(crate) fn note_log(
+        &mut self,
+        at_us: u64,
+        node: u32,
+        level: LogLevel,
+        text: &str,
+        observed: Option<&Observation>,
+    ) -> u64 {
+        self.last_id += 1;
+        if self.capacity > 0 {
+            self.keep(
+                at_us,
+                self.cause,
+                TraceKind::Log { node, level, text: cut(text.to_owned()) },
+                observed,
+            );
         }
         self.last_id
     }
@@ -460,19 +482,22 @@ impl Trace {
     ) -> u64 {
         self.last_id += 1;
         if self.capacity > 0 && (channel == Channel::Bus || !self.skips_traffic) {
-            self.keep(at_us, cause, what());
+            self.keep(at_us, cause, what(), None);
         }
         self.last_id
     }
 
     #[inline(never)]
-    fn keep(&mut self, at_us: u64, cause: u64, what: TraceKind) {
+    fn keep(&mut self, at_us: u64, cause: u64, what: TraceKind, observed: Option<&Observation>) {
         let id = self.last_id;
         let mut because = cause::Because::of(cause);
         because.and(self.cause);
         if let Some(seen) = &mut self.seen {
             let seen = Rc::make_mut(seen);
             seen.add_causes(at_us, &what, &mut because);
+            if let (TraceKind::Log { node, .. }, Some(observed)) = (&what, observed) {
+                seen.observe((id, at_us), *node, observed, &mut because);
+            }
             seen.learn(id, at_us, &what);
         }
         if !self.filter.lets_through(&what) {

@@ -1,13 +1,9 @@
 //! DNS faults: their arguments and their descriptions.
 
-use super::{ANY_HOST, Direction, FaultKind, Link, Scope};
-use crate::sim::compat::action::Action;
-use crate::sim::compat::fault::Fault;
+use super::{ANY_HOST, FaultKind};
 use crate::sim::drivers::scenario::args::Args;
-use crate::sim::drivers::scenario::grammar::row;
-use crate::sim::drivers::scenario::parts::FOR;
-use crate::sim::drivers::scenario::tool::{Ask, Family, On, choose, tool};
-use crate::sim::drivers::scenario::{Command, Group, Kind, Part, Verb};
+use crate::sim::drivers::scenario::tool::{Ask, choose};
+use crate::sim::drivers::scenario::{Kind, Part};
 use Part::{Arg, Opt, Word};
 
 /// What is wrong with a resolver.

@@ -1,11 +1,10 @@
-//! What faults do to a world.
+//! What faults do.
 //!
-//! An [`Effect`] is something that a host could do to a process: nothing in the engine knows of it. Effects that last are asked for anew
-//! whenever a fault begins or ends, each adds its own to what the others say, and so they may overlap in any order.
+//! An [`Effect`] is something that a host could do to a process; the engine knows nothing of it. Lasting effects add up, so faults may
+//! overlap in any order.
 
 use super::power::Unsynced;
 use super::{ANY_HOST, Delay, EioOn, FaultKind, Link, Shape};
-use crate::sim::compat::fault::Fault;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 use vitrine_collections::OrdSet;

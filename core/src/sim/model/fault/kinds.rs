@@ -19,7 +19,6 @@ use crate::sim::drivers::scenario::{Kind, Part};
 use crate::sim::drivers::sweep::dice::{Die, drawn, drawn_link};
 use FaultKind as F;
 use Part::{Arg, Opt, Word};
-use serde::{Deserialize, Serialize};
 
 faults! {
     /// SIGKILL: memory is gone, the page cache stays. At its end the process is started.

@@ -1,4 +1,4 @@
-//! Whether what is asked of a world can be done to it, before anything of it is done.
+//! The limits of faults, and checks of their arguments.
 
 use super::LATENCY_US_MAX;
 

@@ -28,5 +28,3 @@ pub use link::{ANY_HOST, Delay, Direction, LATENCY_US_MAX, Link};
 pub use power::Unsynced;
 pub use scope::Scope;
 pub use shapes::Shape;
-
-use crate::sim::compat::action::Action;

@@ -2,7 +2,6 @@
 
 use super::declare::Place;
 use super::{FaultKind, Link};
-use crate::sim::compat::fault::Fault;
 use serde::{Deserialize, Serialize};
 
 /// A part of a world: what `heal` applies to.

@@ -1,4 +1,4 @@
-//! Partitions: who is on which side.
+//! The shapes of partitions.
 
 use crate::sim::drivers::scenario::args::Args;
 use serde::{Deserialize, Serialize};

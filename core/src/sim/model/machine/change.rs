@@ -1,8 +1,6 @@
-//! A change to a machine: what a line `size`, `host` or `supervise` says, and how a world executes it.
+//! A change to a machine: what a line `size`, `host` or `supervise` says.
 
 use super::{Machine, MachinePart, words};
-use crate::sim::compat::action::Action;
-use crate::sim::compat::marks::Mark;
 use crate::sim::drivers::scenario::args::Args;
 use crate::sim::drivers::scenario::{read_words, show_words};
 use crate::sim::model::program::ProgramKind;
@@ -64,10 +62,6 @@ impl MachineChange {
 
     pub(crate) fn args(&self) -> Args {
         read_words(words::of(self.part), &self.words).unwrap_or_default()
-    }
-
-    pub(crate) fn comment(&self) -> String {
-        Mark::Machine(self.part).line(&self.words)
     }
 
     /// Returns true if `all` includes a node that runs this program.

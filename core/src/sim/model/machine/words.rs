@@ -183,7 +183,7 @@ fn supervisor(args: &Args) -> Result<Supervisor, String> {
 }
 
 /// Returns the words of a part, if the machine has it. Unless `is_complete`, figures at their default are left out.
-pub(super) fn args_of(part: MachinePart, machine: &Machine, is_complete: bool) -> Option<Args> {
+pub(crate) fn args_of(part: MachinePart, machine: &Machine, is_complete: bool) -> Option<Args> {
     let unless_zero = |number: u64| Some(number).filter(|&number| is_complete || number > 0);
     Some(match part {
         MachinePart::Size => {

@@ -1,7 +1,7 @@
 //! Whether a cluster that nothing is wrong with becomes whole, in time.
 
 use crate::node::Node;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::processes::named_masters::disagreement;
 use crate::sim::processes::process::Process;
 use crate::store::slot::SLOTS;

@@ -7,7 +7,7 @@ use super::Ledger;
 use super::moves::Route;
 use super::past::{Ended, Happened, Reads, Refusal, What};
 use crate::sim::model::fault::Unsynced;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::process::{End, Process};
 use serde::{Deserialize, Serialize};

@@ -5,7 +5,7 @@
 
 use super::survey::{Survey, Verdict};
 use super::{Holds, Risk, Status};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::observers::watch::Watch;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;

@@ -54,7 +54,7 @@ impl Api for Server<'_, '_> {
     }
 
     fn events(&self) -> Vec<PodEvent> {
-        self.0.cluster().events.iter().cloned().collect()
+        self.0.cluster().events.iter().map(|it| it.0.clone()).collect()
     }
 
     fn log(&self, pod: &str, container: &str, previous: bool) -> Vec<(u64, String)> {

@@ -1,9 +1,9 @@
 //! What a command in a container would see. The runbook check needs it, because it has its own shell.
 
+use super::Pods;
 use super::pod::Run;
 use super::services::service_address;
 use super::tasks::Place;
-use super::{LOG_PREFIX, Pods};
 use crate::sim::processes::hosts::Hosts;
 use vitrine_kubernetes::container::Environment;
 
@@ -24,8 +24,10 @@ impl Pods {
         let is_wanted =
             |number: u64| if previous { number > *before && number <= *last } else { number > *last };
         let own = log.iter().filter(|line| is_wanted(line.0)).map(|line| (line.1, line.2.clone()));
-        let lines = node.iter().flat_map(|&node| hosts.procs[node as usize].log.iter());
-        let lines = lines.filter(|line| is_wanted(line.number) && !line.text.starts_with(LOG_PREFIX));
+        let process = node.iter().map(|&node| &hosts.procs[node as usize]);
+        let lines = process.flat_map(|it| {
+            it.log.iter().filter(|line| is_wanted(line.number) && it.observation(line).is_none())
+        });
         own.chain(lines.map(|line| (line.at_us, line.text.clone()))).collect()
     }
 

@@ -5,10 +5,10 @@ use super::probes::ProbeState;
 use super::scheduler::machine_name;
 use super::tasks::{Place, Purpose};
 use super::{Cluster, Kind, Kubernetes};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
+use crate::sim::model::observation::{ContainerEvent, Observation, PodChange};
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::{faults, supervisor, zones};
-use crate::sim::support::units::show_time;
 use std::rc::Rc;
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::container::Task;
@@ -53,11 +53,10 @@ impl Kubernetes<'_> {
         self.pod_mut(slot)?.runs.get_mut(at)
     }
 
-    /// Records an event about a container. `{}` in the text stands for its name.
-    pub(super) fn container_event(&mut self, place: Place, reason: &'static str, text: &str) {
-        let Some(pod) = self.pod(place.0) else { return };
-        let (node, text) = (pod.runs[place.1].node, text.replacen("{}", &pod.container(place.1).name, 1));
-        self.pod_event((place.0, node), reason, text);
+    pub(super) fn container_event(&mut self, (slot, at): Place, event: ContainerEvent) {
+        let Some(pod) = self.pod(slot) else { return };
+        let (node, name) = (pod.runs[at].node, pod.container(at).name.clone());
+        self.record_event((slot, node), event.reason(), Observation::Container { name, event });
     }
 
     /// Does what is due for a pod.
@@ -85,9 +84,7 @@ impl Kubernetes<'_> {
             pod.stage == Stage::Running && containers.into_iter().all(|at| pod.runs[at].is_ready());
         if is_ready != pod.is_ready() {
             pod.ready_since_us = is_ready.then_some(now_us);
-            let (reason, text) =
-                if is_ready { ("Ready", "The pod is ready") } else { ("NotReady", "The pod is not ready") };
-            self.pod_event((slot, None), reason, text.to_owned());
+            self.pod_event(slot, if is_ready { PodChange::Ready } else { PodChange::NotReady });
             self.pods_changed();
         }
     }
@@ -104,7 +101,7 @@ impl Kubernetes<'_> {
             Ok(machine) => machine,
             Err(_) if has_told => return,
             Err(why) => {
-                self.pod_event((slot, None), "FailedScheduling", why);
+                self.pod_event(slot, PodChange::Unschedulable { why });
                 return self.set_stage(slot, Stage::Pending(true));
             }
         };
@@ -118,11 +115,7 @@ impl Kubernetes<'_> {
             self.hosts_mut().procs[node as usize].zone =
                 zones::zone_label(self.hosts(), &machine_name(machine));
         }
-        self.pod_event(
-            (slot, None),
-            "Scheduled",
-            format!("Successfully assigned the pod to {}", machine_name(machine)),
-        );
+        self.pod_event(slot, PodChange::Scheduled { machine: machine_name(machine) });
         self.set_stage(slot, Stage::Creating(self.hosts().s.now_us + SANDBOX_US));
     }
 
@@ -133,7 +126,7 @@ impl Kubernetes<'_> {
             let client = self.runtime.add_plain_client(format!("job/{}", own.workload));
             self.cluster_mut().slots[slot].client = Some(client);
         }
-        self.pod_event((slot, None), "SandboxCreated", format!("The pod has the address {ip}"));
+        self.pod_event(slot, PodChange::SandboxCreated { ip: ip.clone() });
         self.clear_sandbox(slot);
         let Some(pod) = self.pod_mut(slot) else { return };
         pod.ip = Some(ip);
@@ -158,20 +151,12 @@ impl Kubernetes<'_> {
             }
             (State::Running(_), Some(stop)) if self.is_due(stop.kill_at_us) => match stop.is_signalled {
                 true => {
-                    self.container_event(
-                        place,
-                        "Killing",
-                        "The grace period is over, sending SIGKILL to container {}",
-                    );
+                    self.container_event(place, ContainerEvent::GracePeriodOver);
                     self.end_container(place, KILLED);
                 }
                 false => {
                     self.end_tasks(|task| task.place == Some(place) && task.purpose == Purpose::PreStop);
-                    self.container_event(
-                        place,
-                        "FailedPreStopHook",
-                        "The preStop hook of container {} used up the grace period",
-                    );
+                    self.container_event(place, ContainerEvent::PreStopTimedOut);
                     self.signal_container(place);
                 }
             },
@@ -203,7 +188,7 @@ impl Kubernetes<'_> {
         for gap in &gaps {
             super::remember(&mut self.cluster_mut().gaps, gap);
         }
-        self.container_event(place, "Started", "Started container {}");
+        self.container_event(place, ContainerEvent::Started);
         if container.role != Role::Passive {
             self.spawn(Some(place), Purpose::Main, task);
             let is_starting = self.run_hook(place, container.post_start.as_ref(), Purpose::PostStart);
@@ -233,7 +218,7 @@ impl Kubernetes<'_> {
             return;
         }
         run.stop = Some(Stop { kill_at_us, is_signalled: false, words });
-        self.container_event(place, "Killing", "Stopping container {}");
+        self.container_event(place, ContainerEvent::Stopping);
         let container =
             self.pod(place.0).map(|pod| pod.container(place.1)).filter(|it| it.role != Role::Passive);
         let hook = container.and_then(|container| container.pre_stop.clone());
@@ -251,15 +236,11 @@ impl Kubernetes<'_> {
         let (node, forwards_signals) = (*node, *forwards_signals);
         match node.filter(|&node| self.hosts().procs[node as usize].life.has_process()) {
             Some(node) if forwards_signals => self.runtime.terminate(node),
-            Some(_) => self.container_event(
-                place,
-                "Killing",
-                "The shell of container {} does not pass SIGTERM on to its server",
-            ),
+            Some(_) => self.container_event(place, ContainerEvent::SigtermNotForwarded),
             None if self.pod(place.0).is_some_and(|pod| pod.container(place.1).handles_sigterm) => {
                 self.end_container(place, TERMINATED)
             }
-            None => self.container_event(place, "Killing", "The script of container {} ignores SIGTERM"),
+            None => self.container_event(place, ContainerEvent::SigtermIgnored),
         }
         self.pods_changed();
     }
@@ -308,13 +289,9 @@ impl Kubernetes<'_> {
             later.for_each(|run| run.state = State::Waiting(now_us + RELIST_US));
             self.set_stage(slot, Stage::Initializing(at + 1));
         } else if restarts && delay_us > 0 {
-            let text = format!(
-                "Back-off {} restarting failed container {{}} (exit code {code})",
-                show_time(delay_us)
-            );
-            self.container_event(place, "BackOff", &text);
+            self.container_event(place, ContainerEvent::BackOff { code, delay_us });
         } else {
-            self.container_event(place, "Exited", &format!("Container {{}} exited with code {code}"));
+            self.container_event(place, ContainerEvent::Exited { code });
         }
         self.pods_changed();
     }
@@ -366,7 +343,7 @@ impl Kubernetes<'_> {
             pod.stage = Stage::Running;
         }
         if is_new {
-            self.pod_event((slot, None), "Deleting", "The pod is being deleted".to_owned());
+            self.pod_event(slot, PodChange::Deleting);
         }
         containers.for_each(|at| self.stop_container((slot, at), deadline_us, DELETED));
         self.pods_changed();

@@ -27,17 +27,17 @@ mod volumes;
 pub use crate::sim::clients::terminal::shell::{ShellResult, is_kubectl};
 pub use crate::sim::compat::manifest::{ACCEPT_GAPS, MARK, accepts_gaps, carry};
 pub use crate::sim::model::deployment::{Addresses, Options};
+pub use crate::sim::model::observation::KUBERNETES_PREFIX as LOG_PREFIX;
 pub use vitrine_kubernetes::kubectl;
 pub use vitrine_kubernetes::manifest::{Kind, Manifest};
 pub use vitrine_kubernetes::status::{ContainerStatus, MachineStatus, PodEvent, PodStatus, WorkloadStatus};
 pub use volumes::LINKS_PATH;
 
-use crate::host::LogLevel;
-use crate::sim::compat::action::Action;
 use crate::sim::machines::queue::Ev;
+use crate::sim::model::life::Life;
 use crate::sim::model::machine::MachinePart;
 use crate::sim::model::machine::change::ALL_NODES;
-use crate::sim::model::observation::Life;
+use crate::sim::model::observation::{Observation, PodChange};
 use crate::sim::model::op::Op;
 use crate::sim::platforms::Runtime;
 use crate::sim::processes::hosts::Hosts;
@@ -47,9 +47,6 @@ use std::rc::Rc;
 use tasks::Task;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_kubernetes::manifest::Template;
-
-/// What the lines of Kubernetes in a node's log begin with.
-pub const LOG_PREFIX: &str = "kubernetes: ";
 /// The exit status of a kubectl command that is not simulated.
 pub const UNSUPPORTED: i32 = 125;
 /// How many events are kept.
@@ -113,7 +110,7 @@ pub(crate) struct Cluster {
     ended: Vec<(u32, Life)>,
     /// The nodes that were started by hand, or have got power, since then.
     started: Vec<u32>,
-    events: Chunks<PodEvent>,
+    events: Chunks<(PodEvent, Observation)>,
     gaps: Rc<Vec<String>>,
     assumptions: Rc<Vec<String>>,
     /// The first gap of the last line in a terminal. It says nothing about the manifest.
@@ -306,27 +303,35 @@ impl Kubernetes<'_> {
         }
     }
 
+    fn pod_event(&mut self, slot: usize, change: PodChange) {
+        self.record_event((slot, None), change.reason(), Observation::Pod(change));
+    }
+
     /// Records an event, also in the log of a container's node or else of the pod's first node. It becomes the cause of what follows.
-    fn pod_event(&mut self, (slot, node): (usize, Option<u32>), reason: &'static str, text: String) {
+    fn record_event(
+        &mut self,
+        (slot, node): (usize, Option<u32>),
+        (reason, is_warning): (&'static str, bool),
+        what: Observation,
+    ) {
         let Some(pod) = self.pod(slot).map(|pod| pod.name.clone()) else { return };
         if let Some(node) = node.or(self.cluster().slots[slot].nodes.first().map(|it| it.1)) {
-            // No warning: the process's own last warning says why it has exited.
-            self.hosts_mut().log(node, LogLevel::Notice, format!("{LOG_PREFIX}{text}"));
-            self.hosts_mut().s.trace.cause = self.hosts().s.trace.last_id();
+            self.hosts_mut().observe(node, what.clone());
         }
-        let is_warning = reason.starts_with("Failed") || ["Unhealthy", "BackOff"].contains(&reason);
-        let event = PodEvent { at_us: self.hosts().s.now_us, pod, reason, is_warning, text };
+
+        let event =
+            PodEvent { at_us: self.hosts().s.now_us, pod, reason, is_warning, text: what.to_string() };
         let events = &mut self.cluster_mut().events;
         if events.len() == EVENTS_MAX {
             events.drop_first();
         }
-        events.push(event);
+        events.push((event, what));
     }
 
     /// Records something that a pod did and that is not simulated.
     fn pod_gap(&mut self, slot: usize, text: &str) {
         if remember(&mut self.cluster_mut().gaps, text) {
-            self.pod_event((slot, None), "FailedSimulation", format!("Not simulated: {text}"));
+            self.pod_event(slot, PodChange::NotSimulated { what: text.to_owned() });
         }
     }
 }

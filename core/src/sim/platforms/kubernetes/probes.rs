@@ -4,6 +4,7 @@ use super::kubelet::UNHEALTHY;
 use super::pod::{Run, State};
 use super::tasks::{Place, Purpose};
 use super::{Cluster, Kubernetes};
+use crate::sim::model::observation::{ContainerEvent, ProbeKind};
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::container::Task;
 use vitrine_kubernetes::manifest::{Container, Handler, Probe, Role, expand};
@@ -119,9 +120,11 @@ impl Kubernetes<'_> {
         if counts || is_first_failure {
             let output: String =
                 output.trim().lines().last().unwrap_or_default().chars().take(OUTPUT_LEN_MAX).collect();
-            let count = if counts { format!(" ({streak} of {failures})") } else { String::new() };
-            let text = format!("{} probe of container {{}} failed{count}: {output}", Probe::KINDS[kind]);
-            self.container_event(place, "Unhealthy", &text);
+            let kind = [ProbeKind::Startup, ProbeKind::Liveness, ProbeKind::Readiness][kind];
+            self.container_event(
+                place,
+                ContainerEvent::ProbeFailed { kind, failures: streak, limit: failures, output },
+            );
         }
         if turns && kind != READINESS {
             self.restart_unhealthy(place);

@@ -9,7 +9,7 @@ use crate::config::text::split_args;
 use crate::sim::compat::marks;
 use crate::sim::compat::sentinels::CONF_MARK;
 use crate::sim::compat::versions::marked;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::faults;
 use std::rc::Rc;

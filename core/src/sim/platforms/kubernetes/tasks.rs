@@ -7,6 +7,7 @@ use crate::resp::Decoder;
 use crate::sim::clients::client::Kind;
 use crate::sim::clients::terminal::lost_words;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::observation::ContainerEvent;
 use crate::sim::processes::process::LOG_LINES_MAX;
 use std::rc::Rc;
 use vitrine_kubernetes::container::{self, Answer, Effect, Files, Input, Job, Request};
@@ -337,25 +338,13 @@ impl Kubernetes<'_> {
                 self.pods_changed();
             }
             (Purpose::PostStart, Some(place)) => {
-                self.container_event(
-                    place,
-                    "FailedPostStartHook",
-                    "The postStart hook of container {} failed",
-                );
+                self.container_event(place, ContainerEvent::PostStartFailed);
                 self.restart_unhealthy(place);
             }
             (Purpose::PreStop, Some(place)) => {
                 match status {
-                    0 => self.container_event(
-                        place,
-                        "Killing",
-                        "The preStop hook of container {} has finished",
-                    ),
-                    _ => self.container_event(
-                        place,
-                        "FailedPreStopHook",
-                        "The preStop hook of container {} failed",
-                    ),
+                    0 => self.container_event(place, ContainerEvent::PreStopFinished),
+                    _ => self.container_event(place, ContainerEvent::PreStopFailed),
                 }
                 self.signal_container(place);
             }

@@ -3,6 +3,7 @@
 use super::pod::{Pod, Stage, State};
 use super::scheduler::{machine_address, machine_name};
 use super::{ContainerStatus, MachineStatus, Manifest, PodEvent, PodStatus, Pods, Slot, WorkloadStatus};
+use crate::sim::model::observation::Observation;
 use crate::sim::processes::hosts::Hosts;
 use vitrine_collections::OrderBy;
 use vitrine_kubernetes::SECOND_US;
@@ -162,7 +163,7 @@ impl Pods {
         machines.map(status).collect()
     }
 
-    pub fn pod_events(&self) -> impl DoubleEndedIterator<Item = &PodEvent> {
+    pub fn pod_events(&self) -> impl DoubleEndedIterator<Item = &(PodEvent, Observation)> {
         self.cluster.iter().flat_map(|cluster| cluster.events.iter())
     }
 

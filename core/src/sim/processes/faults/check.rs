@@ -1,12 +1,10 @@
 //! Checks whether a fault can begin.
 
 use super::partition::sides;
-use crate::sim::compat::action::Action;
-use crate::sim::compat::fault::Fault;
 use crate::sim::model::fault::effect::{Effect, Ending};
 use crate::sim::model::fault::limits::JUMP_US_MAX;
 use crate::sim::model::fault::{ANY_HOST, FaultKind, Link};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::model::op::Op;
 use crate::sim::processes::hosts::Hosts;
 use vitrine_collections::OrdSet;

@@ -1,7 +1,7 @@
-//! The faults of a world that are active, and what they say together.
+//! The list of active faults.
 //!
-//! The list is the truth; what a path, a disk, a clock or a process suffers is made of it anew whenever it changes. So the order in
-//! which faults begin and end does not matter, and the end of one takes back nothing that another says as well.
+//! The state of a link, disk, clock or process is recomputed from this list whenever it changes. So faults can end in any order, and the end
+//! of one never undoes an effect that another has too.
 
 pub(crate) mod check;
 pub(crate) mod partition;
@@ -12,7 +12,7 @@ use crate::sim::machines::net::rules::Rule;
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::fault::declare::Place;
 use crate::sim::model::fault::effect::{Begun, ClockTrouble, DiskTrouble, LinkEffect};
-use crate::sim::model::fault::{ANY_HOST, Direction, DnsTrouble, FaultKind, Link, Scope, Shape, dns};
+use crate::sim::model::fault::{ANY_HOST, Direction, DnsTrouble, FaultKind, Link, Scope, Shape};
 use crate::sim::processes::hosts::Hosts;
 use partition::sides;
 use serde::Serialize;

@@ -8,8 +8,8 @@ pub use view::{MemoryEvent, MemoryEventKind, MemoryView};
 
 use crate::host::LogLevel;
 use crate::node::{Footprint, Kernel};
+use crate::sim::model::life::{ABORT_EXIT_CODE, OOM_EXIT_CODE};
 use crate::sim::model::machine::{Host, Machine, Overcommit};
-use crate::sim::model::observation::{ABORT_EXIT_CODE, OOM_EXIT_CODE};
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::program::Running;
 use view::record_memory_event;

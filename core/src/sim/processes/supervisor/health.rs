@@ -1,11 +1,12 @@
 //! Health checks: a connection over the node's loopback device, and a PING.
 
 use super::{Health, Order, log, state_of, supervisor_of};
-use crate::host::{LogLevel, NetError};
+use crate::host::NetError;
 use crate::resp::{Decoder, Value, encode_command};
 use crate::sim::machines::net::{Notice, Owner};
 use crate::sim::machines::queue::ConnRef;
 use crate::sim::model::machine::HealthCheck;
+use crate::sim::model::observation::SupervisorEvent;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::units::show_time;
 
@@ -106,7 +107,7 @@ pub(crate) fn end_check(hosts: &mut Hosts, index: u32, outcome: Result<(), Strin
         Ok(()) => {
             (checks.failed, checks.record) = (0, 0);
             if std::mem::replace(&mut checks.health, Health::Healthy) != Health::Healthy {
-                log(hosts, index, LogLevel::Notice, "the process is healthy");
+                log(hosts, index, SupervisorEvent::Healthy);
             }
             None
         }
@@ -124,29 +125,18 @@ fn count_failure(hosts: &mut Hosts, index: u32, why: &str) -> Option<Order> {
         return None;
     }
     hosts.s.trace.cause = before;
-    let text = format!("{FAILED} ({failed} of {}): {why}", settings.failures);
-    let record = log(hosts, index, LogLevel::Warning, &text);
+    let event =
+        SupervisorEvent::CheckFailed { failures: failed, limit: settings.failures, output: why.to_owned() };
+    let record = log(hosts, index, event);
     let checks = checks_of(hosts, index)?;
     checks.record = record;
     if failed < settings.failures {
         return None;
     }
     checks.health = Health::Unhealthy;
-    if settings.restarts && state_of(hosts, index).stop.is_none() {
-        log(hosts, index, LogLevel::Warning, "the process is unhealthy, sending SIGTERM");
-        Some(Order::Terminate)
-    } else {
-        log(hosts, index, LogLevel::Warning, "the process is unhealthy");
-        None
-    }
-}
-
-/// What the line of a failed check begins with.
-const FAILED: &str = "health check failed";
-
-/// Returns true if a line of a log tells of a failed check.
-pub(crate) fn is_failed_check(line: &str) -> bool {
-    line.strip_prefix(super::LOG_PREFIX).is_some_and(|text| text.starts_with(FAILED))
+    let is_stopped = settings.restarts && state_of(hosts, index).stop.is_none();
+    log(hosts, index, SupervisorEvent::Unhealthy { is_stopped });
+    is_stopped.then_some(Order::Terminate)
 }
 
 impl Probe {

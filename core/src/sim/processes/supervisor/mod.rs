@@ -6,21 +6,17 @@
 pub(crate) mod health;
 pub(crate) mod view;
 
-pub(crate) use health::is_failed_check;
+#[doc(inline)]
+pub use crate::sim::model::observation::SUPERVISOR_PREFIX as LOG_PREFIX;
 pub use view::{Health, SupervisorView};
 
-use crate::host::LogLevel;
-use crate::sim::compat::fault::Fault;
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::fault::FaultKind;
+use crate::sim::model::life::Life;
 use crate::sim::model::machine::{RestartPolicy, Supervisor};
-use crate::sim::model::observation::Life;
+use crate::sim::model::observation::{Observation, SupervisorEvent};
 use crate::sim::processes::hosts::Hosts;
-use crate::sim::support::units::show_time;
 use health::{Checks, advance_check, begin_checks};
-
-/// What a supervisor's lines in a node's log begin with.
-pub const LOG_PREFIX: &str = "supervisor: ";
 /// A process that has run for so long resets the restart delay, in microseconds.
 const STABLE_US: u64 = 10_000_000;
 /// The exit code that a supervisor reports after SIGKILL.
@@ -114,13 +110,6 @@ fn state_of(hosts: &mut Hosts, index: u32) -> &mut Supervision {
     &mut hosts.procs[index as usize].supervision
 }
 
-/// Logs a line of a node's supervisor, and makes it the cause of what follows.
-fn log(hosts: &mut Hosts, index: u32, level: LogLevel, text: &str) -> u64 {
-    hosts.log(index, level, format!("{LOG_PREFIX}{text}"));
-    hosts.s.trace.cause = hosts.s.trace.last_id();
-    hosts.s.trace.cause
-}
-
 pub(crate) fn set_timer(hosts: &mut Hosts, index: u32) {
     let state = state_of(hosts, index);
     let due_us = state.due_us();
@@ -145,9 +134,9 @@ pub(crate) fn on_timer(hosts: &mut Hosts, index: u32) -> Option<Order> {
 fn restart_by_policy(hosts: &mut Hosts, index: u32) -> Order {
     let state = state_of(hosts, index);
     (state.restarts, state.is_restarting) = (state.restarts.saturating_add(1), true);
-    let text = format!("starting the process (restart {})", state.restarts);
+    let event = SupervisorEvent::Restarting { restarts: state.restarts };
     hosts.s.trace.cause = state_of(hosts, index).cause;
-    log(hosts, index, LogLevel::Notice, &text);
+    log(hosts, index, event);
     Order::Start
 }
 
@@ -196,15 +185,14 @@ fn plan_restart(hosts: &mut Hosts, index: u32, supervisor: &Supervisor, code: i3
     let state = state_of(hosts, index);
     let next = if supervisor.attempts.is_some_and(|attempts| state.restarts >= attempts) {
         state.has_given_up = true;
-        format!("giving up after restart {}", state.restarts)
+        SupervisorEvent::GaveUp { code, restarts: state.restarts }
     } else {
         let doubled_us = if now_us - state.started_us >= STABLE_US { 0 } else { 2 * state.delay_us };
         state.delay_us = doubled_us.max(supervisor.backoff_us).min(supervisor.backoff_max_us);
         state.start_at_us = Some(now_us + state.delay_us);
-        format!("restarting in {}", show_time(state.delay_us))
+        SupervisorEvent::RestartScheduled { code, delay_us: state.delay_us }
     };
-    // No warning: the process's own last warning says why it has exited.
-    let record = log(hosts, index, LogLevel::Notice, &format!("exit code {code}, {next}"));
+    let record = log(hosts, index, next);
     state_of(hosts, index).cause = record;
 }
 
@@ -218,8 +206,7 @@ pub(crate) fn stays_down_after_boot(hosts: &Hosts, index: u32) -> bool {
 pub(crate) fn boot_without_start(hosts: &mut Hosts, index: u32) {
     if stays_down_after_boot(hosts, index) {
         hosts.net.set_power(&mut hosts.s, index, true);
-        let text = "the host has booted; of the restart policies, only `always` starts the process then";
-        log(hosts, index, LogLevel::Warning, text);
+        log(hosts, index, SupervisorEvent::NotStartedAtBoot);
         hosts.procs[index as usize].ended_by = Some(NOT_STARTED_AT_BOOT);
         // Any other code would blame the server's configuration or files.
         hosts.set_life(index, Life::Exited { code: 0 });
@@ -240,7 +227,7 @@ pub(crate) fn begin_stop(hosts: &mut Hosts, index: u32, is_unhealthy: bool) {
 
 fn kill_after_stop_timeout(hosts: &mut Hosts, index: u32) -> Order {
     hosts.s.trace.cause = state_of(hosts, index).cause;
-    log(hosts, index, LogLevel::Warning, "the stop timeout is over, sending SIGKILL");
+    log(hosts, index, SupervisorEvent::StopTimeoutOver);
     Order::Kill
 }
 
@@ -262,4 +249,8 @@ pub(crate) fn on_change(hosts: &mut Hosts, index: u32, before: Option<Supervisor
         begin_checks(hosts, index);
     }
     set_timer(hosts, index);
+}
+
+fn log(hosts: &mut Hosts, index: u32, event: SupervisorEvent) -> u64 {
+    hosts.observe(index, Observation::Supervisor(event))
 }

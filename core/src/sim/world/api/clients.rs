@@ -10,7 +10,6 @@ use crate::sim::clients::workload::history::PendingOp;
 use crate::sim::clients::workload::stats::{Measured, WorkloadStats};
 use crate::sim::clients::workload::traffic::Traffic;
 use crate::sim::clients::workload::{GivenMaster, History};
-use crate::sim::compat::action::Action;
 use crate::sim::model::op::{Op, Target};
 use crate::sim::model::workload::Workload;
 use crate::sim::support::histogram::Histogram;

@@ -9,6 +9,7 @@ use crate::sim::compat::action::{Action, ActionRecord};
 use crate::sim::compat::setup::Setup;
 use crate::sim::compat::versions::{distinct, phrase};
 use crate::sim::model::machine::Machine;
+use crate::sim::model::observation::Observation;
 use crate::sim::model::op::Op;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::faults::partition::groups;
@@ -173,6 +174,12 @@ impl World {
     pub fn log_after(&self, name: &str, after: u64) -> impl DoubleEndedIterator<Item = &LogLine> {
         let process = self.node_index(name).map(|i| &self.hosts.procs[i as usize]);
         process.into_iter().flat_map(|p| p.log.iter()).filter(move |line| line.number > after)
+    }
+
+    /// Returns the observation that a line of a node's log was made from. `None` if a program or the kernel wrote it.
+    #[doc(hidden)]
+    pub fn observation(&self, node: u32, line: &LogLine) -> Option<&Observation> {
+        self.hosts.procs.get(node as usize)?.observation(line)
     }
 
     /// Whether a node has another address than in the setup.

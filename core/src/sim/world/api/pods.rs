@@ -2,6 +2,7 @@
 
 use crate::sim::clients::client::Kind;
 use crate::sim::model::deployment::Addresses;
+use crate::sim::model::observation::Observation;
 use crate::sim::platforms::kubernetes::{
     MachineStatus, Manifest, PodEvent, PodStatus, ShellResult, WorkloadStatus,
 };
@@ -119,6 +120,11 @@ impl World {
 
     /// The latest events, oldest first.
     pub fn pod_events(&self) -> impl DoubleEndedIterator<Item = &PodEvent> {
+        self.pods.pod_events().map(|it| &it.0)
+    }
+
+    /// The same, each with what was observed.
+    pub fn pod_observations(&self) -> impl DoubleEndedIterator<Item = &(PodEvent, Observation)> {
         self.pods.pod_events()
     }
 

@@ -4,7 +4,7 @@ use super::declare::{Choice, Field, choice};
 use crate::event::Opinion;
 use crate::sim::drivers::scenario::args::Args;
 use crate::sim::drivers::scenario::grammar::{Kind, Part};
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::observers::ledger::CauseKind;
 use crate::sim::support::histogram::Latency;
 use Part::{Arg, Opt, Word};

@@ -8,7 +8,7 @@ use crate::event::Opinion;
 use crate::node::Node;
 use crate::resp::Value;
 use crate::sim::clients::workload::stats::WorkloadStats;
-use crate::sim::model::observation::Life;
+use crate::sim::model::life::Life;
 use crate::sim::observers::calls::{Caller, Tally};
 use crate::sim::observers::ledger::{Summary, is_frozen};
 use crate::sim::processes::named_masters;

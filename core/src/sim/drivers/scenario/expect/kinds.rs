@@ -451,7 +451,7 @@ conditions! {
             "Exists only in unit tests.",
             "expect x-test-condition A1";
         holds: of_world(move |world| {
-            found(facts::process(world, node)?.life == crate::sim::model::observation::Life::Paused, || format!("{node} is not paused"))
+            found(facts::process(world, node)?.life == crate::sim::model::life::Life::Paused, || format!("{node} is not paused"))
         }),
     }
 }

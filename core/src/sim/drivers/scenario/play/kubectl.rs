@@ -3,7 +3,6 @@
 
 use super::{Drive, LOOK_US, Script, Stage};
 use crate::sim::clients::terminal::shell::is_kubectl;
-use crate::sim::compat::action::Action;
 use crate::sim::drivers::scenario::console::answer_in;
 use crate::sim::drivers::scenario::expect::{Condition, Expect};
 use crate::sim::drivers::scenario::{Command, Host, TimedCommand, When, Whom};

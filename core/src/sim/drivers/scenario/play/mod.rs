@@ -8,7 +8,6 @@ mod kubectl;
 
 use super::expect::{ANSWER_WITHIN_US, Expect};
 use super::{Command, Console, Host, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, When, Whom, YEAR_US};
-use crate::sim::compat::action::Action;
 use crate::sim::machines::trace::TraceHash;
 use crate::sim::model::op::{Op, Target};
 use crate::sim::world::{Progress, World};
