@@ -18,6 +18,7 @@ use crate::sim::machines::net::{Net, Owner};
 use crate::sim::machines::queue::{ConnRef, Ev, Sched};
 use crate::sim::machines::trace::{Tag, TraceKind, cut};
 use crate::sim::model::deployment::Formation;
+use crate::sim::model::ids::{ClientId, index_by};
 use crate::sim::model::op::{CLIENTS_MAX, Target};
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
@@ -52,9 +53,9 @@ pub(crate) enum ClientEvent {
 /// A client's end of things.
 #[derive(Clone)]
 pub(crate) struct Endpoint {
-    pub client: u32,
+    pub client: ClientId,
     /// The client that its calls and writes count for: itself, or the application that owns its connection.
-    pub caller: u32,
+    pub caller: ClientId,
     pub host: u32,
     pub conn: Option<ConnRef>,
     pub up: bool,
@@ -124,8 +125,9 @@ impl Io<'_> {
     pub fn send(&mut self, bytes: Vec<u8>, show: impl FnOnce(&[u8]) -> String) {
         let Some(conn) = self.link.conn else { return };
         let (now, client) = (self.s.now_us, self.link.client);
-        self.s.trace.fold(Tag::ClientSend, now, u64::from(client), bytes.len() as u64);
-        self.link.command = self.s.trace.note(now, || TraceKind::Command { client, text: cut(show(&bytes)) });
+        self.s.trace.fold(Tag::ClientSend, now, u64::from(client.0), bytes.len() as u64);
+        self.link.command =
+            self.s.trace.note(now, || TraceKind::Command { client: client.0, text: cut(show(&bytes)) });
         self.s.trace.cause = self.link.command;
         self.tap(|conn| Sign::Sent { conn, bytes: bytes.clone() });
         self.net.send(self.s, conn, 0, bytes);
@@ -151,7 +153,7 @@ impl Io<'_> {
                 Ok(Some(value)) => {
                     let (now, client) = (self.s.now_us, self.link.client);
                     self.s.trace.note_because(now, self.link.command, || TraceKind::Reply {
-                        client,
+                        client: client.0,
                         text: cut(value.to_string().trim_end().to_string()),
                         error: value.as_error().is_some(),
                     });
@@ -265,6 +267,8 @@ pub(crate) struct Client {
     pub kind: Kind,
 }
 
+index_by!(ClientId, Client);
+
 impl Client {
     /// How much memory it takes, about, in bytes.
     pub fn weight(&self) -> usize {
@@ -291,15 +295,27 @@ pub(crate) struct Clients {
     pub all: ManuallyDrop<Vec<Client>>,
     pub apps: Apps,
     /// The operator that forms a cluster.
-    pub former: Option<u32>,
+    pub former: Option<ClientId>,
     /// Whether workloads keep their operations.
     pub(super) recording_history: bool,
 }
 
 impl Clients {
+    pub fn get(&self, client: ClientId) -> Option<&Client> {
+        self.all.get(client.0 as usize)
+    }
+
+    pub fn get_mut(&mut self, client: ClientId) -> Option<&mut Client> {
+        self.all.get_mut(client.0 as usize)
+    }
+
+    pub fn ids(&self) -> impl Iterator<Item = ClientId> + use<> {
+        (0..self.all.len() as u32).map(ClientId)
+    }
+
     /// Passes an event to a client.
-    pub fn dispatch(&mut self, hosts: &mut Hosts, client: u32, event: ClientEvent) {
-        let Some(Client { link, kind, .. }) = self.all.get_mut(client as usize) else { return };
+    pub fn dispatch(&mut self, hosts: &mut Hosts, client: ClientId, event: ClientEvent) {
+        let Some(Client { link, kind, .. }) = self.get_mut(client) else { return };
         match kind {
             Kind::Former(former) => former.look_up(&hosts.procs),
             Kind::Terminal(terminal) => terminal.look_up(&hosts.procs),
@@ -310,17 +326,17 @@ impl Clients {
         kind.on(&mut Io { s: &mut hosts.s, net: &mut hosts.net, link }, event);
     }
 
-    pub(crate) fn client_numbered(&self, client: u32) -> Result<(), String> {
-        if (client as usize) < self.all.len() {
+    pub(crate) fn client_numbered(&self, client: ClientId) -> Result<(), String> {
+        if (client.0 as usize) < self.all.len() {
             Ok(())
         } else {
-            Err(format!("there is no client {client}; add one first"))
+            Err(format!("there is no client {}; add one first", client.0))
         }
     }
 
-    pub(crate) fn terminal_numbered(&self, client: u32) -> Result<(), String> {
-        let is_terminal = self.all.get(client as usize).is_some_and(Client::is_terminal);
-        if is_terminal { Ok(()) } else { Err(format!("there is no terminal {client}; open one first")) }
+    pub(crate) fn terminal_numbered(&self, client: ClientId) -> Result<(), String> {
+        let is_terminal = self.get(client).is_some_and(Client::is_terminal);
+        if is_terminal { Ok(()) } else { Err(format!("there is no terminal {}; open one first", client.0)) }
     }
 
     pub fn check_capacity(&self) -> Result<(), String> {
@@ -349,15 +365,15 @@ impl Clients {
 
     /// Throws away what clients have printed and received and nobody has taken.
     pub fn forget_output(&mut self) {
-        for client in 0..self.all.len() as u32 {
+        for client in self.ids() {
             self.take_terminal_output(client);
             self.take_replies(client);
         }
     }
 
     /// Returns true if a terminal's server is at work on a declared size, as in SAVE or a fork. redis-cli waits for that.
-    pub fn waits_for_long_work(&self, hosts: &Hosts, sizes: &Sizes, client: u32) -> bool {
-        let Client { kind: Kind::Terminal(_), link, .. } = &self.all[client as usize] else {
+    pub fn waits_for_long_work(&self, hosts: &Hosts, sizes: &Sizes, client: ClientId) -> bool {
+        let Client { kind: Kind::Terminal(_), link, .. } = &self.all[client] else {
             return false;
         };
         let host =
@@ -372,8 +388,8 @@ impl Clients {
     #[inline]
     pub fn connection_of(&self, owner: Owner) -> Option<ConnRef> {
         match owner {
-            Owner::Client(client) => self.all[client as usize].link.conn,
-            Owner::Load { client, conn } => match &self.all[client as usize].kind {
+            Owner::Client(client) => self.all[client].link.conn,
+            Owner::Load { client, conn } => match &self.all[client].kind {
                 Kind::Load(load) => load.connection(conn),
                 _ => None,
             },
@@ -382,9 +398,9 @@ impl Clients {
         }
     }
 
-    pub fn add_client(&mut self, hosts: &mut Hosts, name: String, kind: Kind) -> u32 {
-        let client = self.all.len() as u32;
-        let ip = format!("10.1.{}.{}", client / 250, client % 250 + 1);
+    pub fn add_client(&mut self, hosts: &mut Hosts, name: String, kind: Kind) -> ClientId {
+        let client = ClientId(self.all.len() as u32);
+        let ip = format!("10.1.{}.{}", client.0 / 250, client.0 % 250 + 1);
         hosts.s.trace.name_host(&name);
         let host = hosts.net.add_host(name, ip);
         let link = Endpoint {
@@ -400,19 +416,24 @@ impl Clients {
             is_tapped: matches!(kind, Kind::Terminal(_)),
         };
         self.all.push(Client { link, kind });
+        debug_assert_eq!(
+            hosts.net.hosts.len(),
+            hosts.procs.len() + self.all.len(),
+            "each client has one host"
+        );
         client
     }
 
     /// What a client can do.
-    pub fn io<'a>(&'a mut self, hosts: &'a mut Hosts, client: u32) -> Io<'a> {
-        Io { s: &mut hosts.s, net: &mut hosts.net, link: &mut self.all[client as usize].link }
+    pub fn io<'a>(&'a mut self, hosts: &'a mut Hosts, client: ClientId) -> Io<'a> {
+        Io { s: &mut hosts.s, net: &mut hosts.net, link: &mut self.all[client].link }
     }
 
-    pub fn add_plain_client(&mut self, hosts: &mut Hosts, name: String) -> u32 {
+    pub fn add_plain_client(&mut self, hosts: &mut Hosts, name: String) -> ClientId {
         self.add_client(hosts, name, Kind::Plain(Plain::default()))
     }
 
-    pub fn add_terminal(&mut self, hosts: &mut Hosts, target: &Target) -> u32 {
+    pub fn add_terminal(&mut self, hosts: &mut Hosts, target: &Target) -> ClientId {
         let address = |p: &Process| (p.ip.clone(), p.port);
         let own = match target {
             Target::Node(name) => hosts.procs.iter().find(|p| &p.name == name).map(address),
@@ -423,7 +444,7 @@ impl Clients {
         self.add_client(hosts, name, Kind::Terminal(Box::new(terminal)))
     }
 
-    pub fn add_former(&mut self, hosts: &mut Hosts, formation: Formation, has_pods: bool) -> u32 {
+    pub fn add_former(&mut self, hosts: &mut Hosts, formation: Formation, has_pods: bool) -> ClientId {
         let host = |(index, (process, node)): (usize, (&Process, &NodeSetup))| Host {
             index,
             name: process.name.clone(),
@@ -440,73 +461,73 @@ impl Clients {
     }
 
     pub fn formation(&self) -> Option<FormationStatus> {
-        match &self.all.get(self.former? as usize)?.kind {
+        match &self.get(self.former?)?.kind {
             Kind::Former(former) => Some(former.status()),
             _ => None,
         }
     }
 
-    fn terminal_of(&self, client: u32) -> Option<&Terminal> {
-        match &self.all.get(client as usize)?.kind {
+    fn terminal_of(&self, client: ClientId) -> Option<&Terminal> {
+        match &self.get(client)?.kind {
             Kind::Terminal(terminal) => Some(terminal),
             _ => None,
         }
     }
 
-    pub fn take_terminal_output(&mut self, terminal: u32) -> Vec<TermLine> {
-        match self.all.get_mut(terminal as usize).map(|c| &mut c.kind) {
+    pub fn take_terminal_output(&mut self, terminal: ClientId) -> Vec<TermLine> {
+        match self.get_mut(terminal).map(|c| &mut c.kind) {
             Some(Kind::Terminal(terminal)) => terminal.take_output(),
             _ => Vec::new(),
         }
     }
 
-    pub fn terminal_answer(&self, terminal: u32) -> Option<Answer> {
+    pub fn terminal_answer(&self, terminal: ClientId) -> Option<Answer> {
         self.terminal_of(terminal).map(|t| t.answer().clone())
     }
 
-    pub fn terminal_prompt(&self, terminal: u32) -> String {
+    pub fn terminal_prompt(&self, terminal: ClientId) -> String {
         self.terminal_of(terminal).map(Terminal::prompt).unwrap_or_default()
     }
 
-    pub fn terminal_busy(&self, terminal: u32) -> bool {
+    pub fn terminal_busy(&self, terminal: ClientId) -> bool {
         self.terminal_of(terminal).is_some_and(Terminal::busy)
     }
 
-    pub fn terminal_address(&self, terminal: u32) -> Option<String> {
+    pub fn terminal_address(&self, terminal: ClientId) -> Option<String> {
         self.terminal_of(terminal).map(Terminal::address)
     }
 
-    pub fn take_replies(&mut self, client: u32) -> Vec<Value> {
-        match self.all.get_mut(client as usize).map(|c| &mut c.kind) {
+    pub fn take_replies(&mut self, client: ClientId) -> Vec<Value> {
+        match self.get_mut(client).map(|c| &mut c.kind) {
             Some(Kind::Plain(plain)) => plain.replies.drain(),
             _ => Vec::new(),
         }
     }
 
-    pub fn keep_bytes(&mut self, client: u32) {
-        if let Some(Kind::Plain(plain)) = self.all.get_mut(client as usize).map(|c| &mut c.kind) {
+    pub fn keep_bytes(&mut self, client: ClientId) {
+        if let Some(Kind::Plain(plain)) = self.get_mut(client).map(|c| &mut c.kind) {
             plain.bytes.get_or_insert_default();
         }
     }
 
-    pub fn client_connected(&self, client: u32) -> bool {
-        self.all.get(client as usize).is_some_and(|c| c.link.up)
+    pub fn client_connected(&self, client: ClientId) -> bool {
+        self.get(client).is_some_and(|c| c.link.up)
     }
 
-    pub fn has_bytes(&self, client: u32) -> bool {
-        let kind = self.all.get(client as usize).map(|c| &c.kind);
+    pub fn has_bytes(&self, client: ClientId) -> bool {
+        let kind = self.get(client).map(|c| &c.kind);
         matches!(kind, Some(Kind::Plain(Plain { bytes: Some(bytes), .. })) if !bytes.is_empty())
     }
 
-    pub fn take_bytes(&mut self, client: u32) -> Vec<u8> {
-        match self.all.get_mut(client as usize).map(|c| &mut c.kind) {
+    pub fn take_bytes(&mut self, client: ClientId) -> Vec<u8> {
+        match self.get_mut(client).map(|c| &mut c.kind) {
             Some(Kind::Plain(plain)) => plain.bytes.as_mut().map(std::mem::take).unwrap_or_default(),
             _ => Vec::new(),
         }
     }
 
-    pub fn client_ended(&self, client: u32) -> Option<NetError> {
-        match &self.all.get(client as usize)?.kind {
+    pub fn client_ended(&self, client: ClientId) -> Option<NetError> {
+        match &self.get(client)?.kind {
             Kind::Plain(plain) => plain.ended,
             _ => None,
         }

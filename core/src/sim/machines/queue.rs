@@ -7,6 +7,7 @@
 
 use crate::rng::Rng;
 use crate::sim::machines::trace::Trace;
+use crate::sim::model::ids::{ClientId, NodeId};
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 use std::hash::{Hash, Hasher};
@@ -35,9 +36,9 @@ impl Hash for ConnRef {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Ev {
     /// A node's own timer.
-    Wake { node: u32 },
+    Wake { node: NodeId },
     /// A node's processor is done with a turn.
-    Free { node: u32 },
+    Free { node: NodeId },
     /// The first segment of a direction of a connection arrives (0: from the opener, 1: to it).
     Arrive { conn: ConnRef, dir: u8 },
     /// A sender tries again what was lost on a cut link.
@@ -55,19 +56,19 @@ pub(crate) enum Ev {
     /// The keepalive probes of one end had no answer for long enough.
     Keepalive { conn: ConnRef, side: u8 },
     /// A disk operation is done.
-    Disk { node: u32, op: u32 },
+    Disk { node: NodeId, op: u32 },
     /// The kernel writes dirty pages back by itself.
-    Writeback { node: u32 },
+    Writeback { node: NodeId },
     /// The time of a fault has come.
     FaultOver { fault: u32 },
     /// The supervisor of a node looks whether the process that it restarts has ended.
-    Restart { node: u32 },
+    Restart { node: NodeId },
     /// The timer of a node's declared supervisor.
-    Supervisor { node: u32 },
+    Supervisor { node: NodeId },
     /// The timer of Kubernetes.
     Pods,
     /// A client's own timer.
-    Client { client: u32, generation: u32 },
+    Client { client: ClientId, generation: u32 },
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -6,6 +6,7 @@ pub(crate) mod deployment;
 pub mod fault;
 pub mod files;
 pub(crate) mod hardware;
+pub(crate) mod ids;
 pub(crate) mod life;
 pub mod machine;
 pub(crate) mod observation;

@@ -4,6 +4,7 @@ use crate::event::{Event, Opinion, SaveKind, SentinelEvent};
 use crate::sim::compat::action::Action;
 use crate::sim::machines::trace::{BusKind, TraceKind, TraceRecord, sentinel, vote_of};
 use crate::sim::model::fault::Scope;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::observation::LOOKUP_PREFIX;
 use crate::sim::model::op::{Channel, Op, Target};
@@ -205,13 +206,13 @@ impl Explainer<'_> {
         let seen = self.hosts.s.trace.seen()?;
         let node = self.hosts.node_index(question.node())?;
         match question {
-            Question::Role { .. } => seen.role(node),
-            Question::State { .. } => seen.state(node),
-            Question::Link { .. } => seen.link(node),
-            Question::Process { .. } => seen.process(node),
-            Question::Failing { by: Some(by), .. } => seen.opinion(self.hosts.node_index(by)?, node),
+            Question::Role { .. } => seen.role(node.0),
+            Question::State { .. } => seen.state(node.0),
+            Question::Link { .. } => seen.link(node.0),
+            Question::Process { .. } => seen.process(node.0),
+            Question::Failing { by: Some(by), .. } => seen.opinion(self.hosts.node_index(by)?.0, node.0),
             Question::Failing { by: None, .. } => {
-                let opinions = seen.opinions_about(node);
+                let opinions = seen.opinions_about(node.0);
                 let failed = |id: u64| {
                     matches!(
                         self.hosts.s.trace.record(id).map(|r| &r.what),
@@ -262,7 +263,7 @@ impl Explainer<'_> {
 
     /// The name of a node by its node id or `ip:port`; what was given if it is nobody's.
     fn id_words<'a>(&'a self, id: &'a str) -> &'a str {
-        let by_id = self.hosts.node_of_id(id).map(|node| self.host_words(node));
+        let by_id = self.hosts.node_of_id(id).map(|node| self.host_words(node.0));
         let by_address = || {
             let (ip, port) = id.rsplit_once(':')?;
             self.hosts.net.reach(ip, port.parse().ok()?).map(|host| self.host_words(host))
@@ -334,19 +335,21 @@ impl Explainer<'_> {
         let seen = self.hosts.s.trace.seen().map(|seen| &seen.sentinels);
         let (node, fallback) = match (vote_of(event), &event.about) {
             (Some((id, _)), _) => {
-                let has_it = |&index: &u32| {
+                let has_it = |&index: &NodeId| {
                     self.hosts
                         .sentinel_node(index)
                         .and_then(|node| node.sentinel())
                         .is_some_and(|own| own.id() == id)
                 };
                 (
-                    seen.and_then(|seen| seen.with_id(id)).or_else(|| self.hosts.sentinels().find(has_it)),
+                    seen.and_then(|seen| seen.with_id(id))
+                        .or_else(|| self.hosts.sentinels().find(has_it).map(|it| it.0)),
                     id.to_owned(),
                 )
             }
             (None, Some(place)) => (
-                seen.and_then(|seen| seen.about(event)).or_else(|| self.hosts.node_at_place(place)),
+                seen.and_then(|seen| seen.about(event))
+                    .or_else(|| self.hosts.node_at_place(place).map(|it| it.0)),
                 format!("{}:{}", place.0, place.1),
             ),
             (None, None) => (None, event.master.clone()),

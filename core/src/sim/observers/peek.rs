@@ -6,6 +6,7 @@
 
 use crate::host::{ConnId, DiskError, DiskReply, DiskRequest, Input, Listener, Output};
 use crate::resp::{Decoder, Value, encode_command};
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 
 /// No connection of a world has this number: hosts count up from 1.
@@ -27,14 +28,14 @@ pub(crate) fn peek<A: AsRef<[u8]>>(
 
 /// Not generic, so that the code that clones and drops a node is not compiled in each caller's crate.
 fn peek_encoded(hosts: &Hosts, name: &str, bytes: Vec<u8>, count: usize) -> Result<Vec<Value>, String> {
-    let index = hosts.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
+    let index = hosts.node_index(name).ok_or_else(|| format!("There is no node {name}."))?.0 as usize;
     let process = &hosts.procs[index];
     if process.kind != crate::sim::model::program::ProgramKind::Sentinel {
         process.must_hold_data()?;
     }
     let shared = process
         .node()
-        .or_else(|| hosts.sentinel_node(index as u32))
+        .or_else(|| hosts.sentinel_node(NodeId(index as u32)))
         .ok_or_else(|| format!("{name} is down. Start it first."))?;
     if shared.is_stalled() {
         return Err(format!("{name} is waiting for its disk."));

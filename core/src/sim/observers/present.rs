@@ -35,5 +35,5 @@ impl PresentNodes {
 }
 
 pub(crate) fn present_nodes(hosts: &Hosts) -> PresentNodes {
-    PresentNodes(hosts.present().filter_map(|(node, _)| Some((node, node_entry(hosts, node)?))).collect())
+    PresentNodes(hosts.present().filter_map(|(node, _)| Some((node.0, node_entry(hosts, node.0)?))).collect())
 }

@@ -9,6 +9,7 @@ use crate::note::Note;
 use crate::sim::clients::client::Clients;
 use crate::sim::machines::disk::Completion;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::observers::calls::Calls;
 use crate::sim::observers::check::{Checker, Checks, Violation};
@@ -66,7 +67,7 @@ impl Watch {
             ledger.at(hosts.s.now_us, hosts.s.trace.last_id());
             for (index, process) in hosts.procs.iter().enumerate() {
                 if let Some(node) = process.node() {
-                    ledger.started(index as u32, node, hosts.master_of(node));
+                    ledger.started(index as u32, node, hosts.master_of(node).map(|it| it.0));
                 }
             }
             self.ledger = Some(Box::new(ledger));
@@ -88,7 +89,8 @@ impl Watch {
     }
 
     pub fn check_now(&mut self, hosts: &Hosts) {
-        let masters: Vec<Option<u32>> = hosts.procs.iter().map(|p| hosts.master_of(p.node()?)).collect();
+        let masters: Vec<Option<u32>> =
+            hosts.procs.iter().map(|p| Some(hosts.master_of(p.node()?)?.0)).collect();
         if let Some(checker) = &mut self.checker {
             checker.at(hosts.s.now_us, hosts.s.trace.last_id());
             checker.now(&hosts.procs, &masters);
@@ -119,7 +121,7 @@ impl Watch {
         &mut self,
         hosts: &Hosts,
         clients: &Clients,
-        index: u32,
+        index: NodeId,
         node: &mut Node,
         output: &Output,
     ) {
@@ -134,91 +136,98 @@ impl Watch {
     }
 
     /// A Sentinel takes an input when its wall clock shows `now_ms`.
-    pub fn on_sentinel_input(&mut self, hosts: &Hosts, index: u32, now_ms: i64, input: &Input) {
+    pub fn on_sentinel_input(&mut self, hosts: &Hosts, index: NodeId, now_ms: i64, input: &Input) {
         let Some(checker) = &mut self.checker else { return };
         let peer = |conn: ConnId| {
-            let (reference, side) = hosts.net.lookup(index, conn).filter(|_| conn.is_outgoing())?;
+            let (reference, side) = hosts.net.lookup(index.0, conn).filter(|_| conn.is_outgoing())?;
             let process = hosts.procs.get(hosts.net.host_at(reference, 1 - side)? as usize)?;
             Some((process.ip.clone(), process.port))
         };
-        checker.sentinel_input(index, now_ms, input, peer);
+        checker.sentinel_input(index.0, now_ms, input, peer);
     }
 
     /// A Sentinel has given an output when its wall clock showed `now_ms`.
-    pub fn on_sentinel(&mut self, hosts: &mut Hosts, index: u32, now_ms: i64, node: &Node, output: &Output) {
+    pub fn on_sentinel(
+        &mut self,
+        hosts: &mut Hosts,
+        index: NodeId,
+        now_ms: i64,
+        node: &Node,
+        output: &Output,
+    ) {
         if let Output::Event(Event::Sentinel(event)) = output {
             hosts.know_sentinel(index, node, event);
         }
         if let Some(checker) = &mut self.checker {
             checker.at(hosts.s.now_us, hosts.s.trace.last_id());
-            checker.sentinel_output(&hosts.procs, index, now_ms, node, output);
+            checker.sentinel_output(&hosts.procs, index.0, now_ms, node, output);
         }
     }
 
     /// A node has told of a change of data.
-    fn on_change(&mut self, hosts: &Hosts, index: u32, node: &Node, event: &Event) {
+    fn on_change(&mut self, hosts: &Hosts, index: NodeId, node: &Node, event: &Event) {
         if let (Some(checker), Event::Executed(executed)) = (&mut self.checker, event) {
-            checker.executed(index, node, &hosts.procs[index as usize].disk, executed);
+            checker.executed(index.0, node, &hosts.procs[index].disk, executed);
         }
     }
 
     /// Gives the ledger what a node has noted before its last output; with `all`, up to now.
-    fn on_notes(&mut self, hosts: &Hosts, clients: &Clients, index: u32, node: &mut Node, all: bool) {
+    fn on_notes(&mut self, hosts: &Hosts, clients: &Clients, index: NodeId, node: &mut Node, all: bool) {
         let Some(ledger) = &mut self.ledger else { return };
         while let Some(note) = node.poll_note(all) {
             let origin = match &note {
                 Note::Changed(change) => Some((ConnId(change.conn), change.request)),
                 _ => None,
             };
-            let end = origin.and_then(|(id, _)| hosts.net.lookup(index, id));
+            let end = origin.and_then(|(id, _)| hosts.net.lookup(index.0, id));
             let client = end.and_then(|(conn, side)| {
-                Some((conn, clients.all[hosts.net.client_at(conn, 1 - side)? as usize].link.caller))
+                Some((conn, clients.all[hosts.net.client_at(conn, 1 - side)? as usize].link.caller.0))
             });
             ledger.at(hosts.s.now_us, hosts.s.trace.last_id());
-            ledger.note(&hosts.procs, index, node, note, client);
+            ledger.note(&hosts.procs, index.0, node, note, client);
             if let (Some(write), Some((id, request))) = (ledger.take_newest(), origin)
-                && let Some(conn) = end.map(|(conn, _)| conn).or_else(|| hosts.net.lookup_ended(index, id))
+                && let Some(conn) = end.map(|(conn, _)| conn).or_else(|| hosts.net.lookup_ended(index.0, id))
             {
                 self.calls.carried_out(conn, request, write);
             }
         }
     }
 
-    fn on_event(&mut self, hosts: &Hosts, index: u32, node: &Node, event: &Event) {
+    fn on_event(&mut self, hosts: &Hosts, index: NodeId, node: &Node, event: &Event) {
         let now = (hosts.s.now_us, hosts.s.trace.last_id());
         if let Some(checker) = &mut self.checker {
             checker.at(now.0, now.1);
-            checker.event(&hosts.procs, index, node, event);
+            checker.event(&hosts.procs, index.0, node, event);
         }
     }
 
     /// Bytes leave a node.
-    pub fn on_send(&mut self, hosts: &Hosts, index: u32, reference: ConnRef, side: usize, bytes: &[u8]) {
+    pub fn on_send(&mut self, hosts: &Hosts, index: NodeId, reference: ConnRef, side: usize, bytes: &[u8]) {
         let now = (hosts.s.now_us, hosts.s.trace.last_id());
         if let Some(checker) = &mut self.checker
-            && hosts.procs[index as usize].kind.holds_data()
+            && hosts.procs[index].kind.holds_data()
         {
             checker.at(now.0, now.1);
             let to = hosts.net.host_at(reference, 1 - side).unwrap_or(u32::MAX);
-            checker.sent(&hosts.procs, index, to, bytes);
+            checker.sent(&hosts.procs, index.0, to, bytes);
         }
     }
 
     /// A node gives out bytes for a connection. They leave at the end of the turn, but which writes they answer is told by what the node
     /// has executed by now: later in the turn it may go on with the same client's next write.
-    fn on_answer(&mut self, hosts: &Hosts, index: u32, conn: ConnId, len: usize) {
+    fn on_answer(&mut self, hosts: &Hosts, index: NodeId, conn: ConnId, len: usize) {
         let now = (hosts.s.now_us, hosts.s.trace.last_id());
         if let Some(checker) = &mut self.checker {
             checker.at(now.0, now.1);
-            checker.answered(&hosts.procs, index, conn);
+            checker.answered(&hosts.procs, index.0, conn);
         }
-        if let Some((reference, side)) = hosts.net.lookup(index, conn)
+        if let Some((reference, side)) = hosts.net.lookup(index.0, conn)
             && hosts.net.client_at(reference, 1 - side).is_some()
             && let Some(ledger) = &mut self.ledger
         {
             ledger.at(now.0, now.1);
             ledger.sent(reference, len);
-            self.calls.answers(ledger, index, reference);
+            self.calls.answers(ledger, index.0, reference);
         }
     }
 
@@ -231,39 +240,39 @@ impl Watch {
         }
     }
 
-    fn on_disk(&mut self, hosts: &Hosts, index: u32, op: OpId, request: &DiskRequest) {
-        let process = hosts.procs[index as usize].starts;
+    fn on_disk(&mut self, hosts: &Hosts, index: NodeId, op: OpId, request: &DiskRequest) {
+        let process = hosts.procs[index].starts;
         if let Some(ledger) = self.ledger_now(hosts) {
-            ledger.asked(index, (process, op), request);
+            ledger.asked(index.0, (process, op), request);
         }
     }
 
-    pub fn on_disk_done(&mut self, hosts: &Hosts, index: u32, done: &Completion) {
+    pub fn on_disk_done(&mut self, hosts: &Hosts, index: NodeId, done: &Completion) {
         let now = (hosts.s.now_us, hosts.s.trace.last_id());
-        let process = &hosts.procs[index as usize];
+        let process = &hosts.procs[index];
         if let Some(checker) = &mut self.checker
             && done.process == process.starts
         {
-            checker.disk_done(index, &process.disk, done);
+            checker.disk_done(index.0, &process.disk, done);
         }
         if let Some(ledger) = &mut self.ledger {
             ledger.at(now.0, now.1);
-            ledger.done(index, &process.disk, done);
+            ledger.done(index.0, &process.disk, done);
         }
     }
 
     /// A node's turn is over.
-    pub fn on_turn(&mut self, hosts: &Hosts, clients: &Clients, index: u32, node: &mut Node) {
+    pub fn on_turn(&mut self, hosts: &Hosts, clients: &Clients, index: NodeId, node: &mut Node) {
         self.on_notes(hosts, clients, index, node, true);
         let follows = hosts.master_of(node);
         let now = (hosts.s.now_us, hosts.s.trace.last_id());
         if let Some(checker) = &mut self.checker {
             checker.at(now.0, now.1);
-            checker.turn(&hosts.procs, index, node, follows, hosts.faults.len() == 0);
+            checker.turn(&hosts.procs, index.0, node, follows.map(|it| it.0), hosts.faults.len() == 0);
         }
         if let Some(ledger) = &mut self.ledger {
             ledger.at(now.0, now.1);
-            ledger.look(index, node, follows);
+            ledger.look(index.0, node, follows.map(|it| it.0));
             if ledger.trim_due() {
                 let net = &hosts.net;
                 ledger.trim(&hosts.procs, |conn| {
@@ -274,29 +283,29 @@ impl Watch {
     }
 
     /// A process begins.
-    pub fn on_start(&mut self, hosts: &mut Hosts, index: u32) {
-        self.plant_in(&mut hosts.procs[index as usize]);
-        if let Some(node) = hosts.procs[index as usize].node_mut() {
+    pub fn on_start(&mut self, hosts: &mut Hosts, index: NodeId) {
+        self.plant_in(&mut hosts.procs[index]);
+        if let Some(node) = hosts.procs[index].node_mut() {
             self.ask(node);
             if let Some(ledger) = &mut self.ledger {
-                ledger.started(index, node, None);
+                ledger.started(index.0, node, None);
             }
         }
         if let Some(checker) = &mut self.checker {
-            checker.started(index);
-            if hosts.procs[index as usize].kind == ProgramKind::Sentinel {
-                checker.sentinel_started(index);
+            checker.started(index.0);
+            if hosts.procs[index].kind == ProgramKind::Sentinel {
+                checker.sentinel_started(index.0);
             }
         }
     }
 
     /// A process is over.
-    pub fn on_end(&mut self, hosts: &Hosts, index: u32) {
+    pub fn on_end(&mut self, hosts: &Hosts, index: NodeId) {
         let now = (hosts.s.now_us, hosts.s.trace.last_id());
-        let process = &hosts.procs[index as usize];
+        let process = &hosts.procs[index];
         if let Some(ledger) = &mut self.ledger {
             ledger.at(now.0, now.1);
-            ledger.process_ended(index, process);
+            ledger.process_ended(index.0, process);
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::cluster::view::{ClusterView, NodeView};
 use crate::node::Node;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::processes::faults::partition::groups;
 use crate::sim::processes::hosts::Hosts;
@@ -92,7 +93,10 @@ fn left_without(hosts: &Hosts, zone: &Zone, sides: &[Vec<String>]) -> Vec<bool> 
     let mut left: Vec<bool> = hosts.procs.iter().map(|process| process.life == Life::Running).collect();
     zone.nodes.iter().for_each(|&node| left[node as usize] = false);
     let of_side = |side: &Vec<String>| {
-        side.iter().filter_map(|name| hosts.node_index(name)).filter(|&node| left[node as usize]).collect()
+        side.iter()
+            .filter_map(|name| Some(hosts.node_index(name)?.0))
+            .filter(|&node| left[node as usize])
+            .collect()
     };
     let mut sides: Vec<Vec<u32>> = sides.iter().map(of_side).collect();
     sides.order_by_key(Vec::len);
@@ -102,7 +106,7 @@ fn left_without(hosts: &Hosts, zone: &Zone, sides: &[Vec<String>]) -> Vec<bool> 
 
 /// Whether a replica has its master's data. One that cannot log in there, or still waits for its first copy, is not elected.
 fn follows(hosts: &Hosts, replica: u32, master: u32) -> bool {
-    let Some(status) = hosts.node_at(replica).map(Node::status) else { return false };
+    let Some(status) = hosts.node_at(NodeId(replica)).map(Node::status) else { return false };
     let has_lost_master = hosts.procs[master as usize].life != Life::Running || !groups(hosts).is_empty();
     status.master.is_none_or(|link| link.up || (has_lost_master && !link.syncing && status.offset > 1))
 }
@@ -117,7 +121,7 @@ fn loss_of_cluster(
         hosts.node_of_id(&known.name).or_else(|| hosts.node_of_address(&known.ip, known.port))
     };
     // A node with a wiped disk runs at the old address, and is another one.
-    let runs = |known: &NodeView| hosts.node_of_id(&known.name).filter(|&node| is_left(node));
+    let runs = |known: &NodeView| hosts.node_of_id(&known.name).filter(|&node| is_left(node.0));
     let mut loss = ZoneLoss::of(Voters::Masters);
     loss.needs_all_slots = teller.config().cluster_require_full_coverage;
     for master in view.nodes.iter().filter(|known| !known.slots.is_empty()) {
@@ -127,7 +131,7 @@ fn loss_of_cluster(
         } else if let Some(lost) = node_of(master) {
             let replicas = view.nodes.iter().filter(|known| known.master.as_ref() == Some(&master.name));
             let mut able = replicas.filter(|known| !known.flags.contains("nofailover")).filter_map(runs);
-            loss.lose(lost, able.find(|&replica| follows(hosts, replica, lost)));
+            loss.lose(lost.0, able.find(|&replica| follows(hosts, replica.0, lost.0)).map(|it| it.0));
         }
     }
     loss.needed = loss.of / 2 + 1;
@@ -136,11 +140,11 @@ fn loss_of_cluster(
 
 fn loss_of_servers(hosts: &Hosts, is_left: &dyn Fn(u32) -> bool) -> ZoneLoss {
     let beliefs = named_masters::beliefs(&hosts.procs);
-    let sentinels: Vec<u32> = hosts.sentinels().collect();
+    let sentinels: Vec<NodeId> = hosts.sentinels().collect();
     let mut loss = ZoneLoss::of(if sentinels.is_empty() { Voters::Nobody } else { Voters::Sentinels });
     let latest: Vec<_> = named_masters::latest(&beliefs).collect();
     loss.of = sentinels.len();
-    loss.left = sentinels.iter().filter(|&&node| is_left(node)).count();
+    loss.left = sentinels.iter().filter(|&&node| is_left(node.0)).count();
     loss.needed = latest.iter().map(|belief| belief.view.votes_needed).max().unwrap_or(loss.of / 2 + 1);
     // Each master has its own Sentinels and quorum. The lost one with the fewest votes to spare decides.
     let votes = |lost: &&Belief| {
@@ -155,16 +159,17 @@ fn loss_of_servers(hosts: &Hosts, is_left: &dyn Fn(u32) -> bool) -> ZoneLoss {
     let mut masters: Vec<u32> = latest.iter().filter_map(|belief| belief.master).collect();
     if masters.is_empty() {
         let servers = hosts.present().filter(|(_, process)| process.node().is_some());
-        masters = servers.map(|(node, _)| hosts.master_followed_by(node).unwrap_or(node)).collect();
+        masters = servers.map(|(node, _)| hosts.master_followed_by(node).unwrap_or(node).0).collect();
         masters.sort_unstable();
         masters.dedup();
     }
     for master in masters.into_iter().filter(|&master| !is_left(master)) {
         let may_take_over = |&node: &u32| {
-            let is_allowed = hosts.node_at(node).is_some_and(|node| node.config().replica_priority > 0);
+            let is_allowed =
+                hosts.node_at(NodeId(node)).is_some_and(|node| node.config().replica_priority > 0);
             is_left(node)
                 && is_allowed
-                && hosts.master_followed_by(node) == Some(master)
+                && hosts.master_followed_by(NodeId(node)) == Some(NodeId(master))
                 && follows(hosts, node, master)
         };
         loss.lose(master, (0..hosts.procs.len() as u32).find(may_take_over));

@@ -7,6 +7,7 @@ use crate::sim::compat::action::Action;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::net::Notice;
 use crate::sim::model::deployment::Options;
+use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::op::Op;
 use crate::sim::platforms::Runtime;
 use crate::sim::processes::hosts::Hosts;
@@ -53,11 +54,11 @@ impl Kubernetes<'_> {
         false
     }
 
-    pub fn pod_process_ended(&mut self, _: u32) {}
+    pub fn pod_process_ended(&mut self, _: NodeId) {}
 
-    pub fn run_shell_line(&mut self, _: u32, _: Option<String>) {}
+    pub fn run_shell_line(&mut self, _: ClientId, _: Option<String>) {}
 
-    pub fn start_pod_process(&mut self, _: u32) {}
+    pub fn start_pod_process(&mut self, _: NodeId) {}
 
     pub fn task_event(&mut self, _: u32, _: &Notice) {}
 }

@@ -5,6 +5,7 @@
 
 use crate::host::Input;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 
 /// Linux caps every backlog at `net.core.somaxconn`.
@@ -35,7 +36,7 @@ fn is_queue_full(hosts: &mut Hosts, conn: ConnRef) -> Option<bool> {
 fn backlog_of(hosts: &Hosts, host: u32) -> Option<usize> {
     const DEFAULT: i32 = 511;
     let process = &hosts.procs[host as usize];
-    let backlog = process.node().or_else(|| hosts.sentinel_node(host))?.config().tcp_backlog;
+    let backlog = process.node().or_else(|| hosts.sentinel_node(NodeId(host)))?.config().tcp_backlog;
     let applies = backlog != DEFAULT || process.machine != Default::default();
     usize::try_from(backlog).ok().filter(|_| applies)
 }

@@ -7,11 +7,12 @@
 //! A slow fsync is a different matter. Under `appendfsync everysec` it runs on another thread, and the server keeps serving.
 
 use crate::host::Input;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 
 /// Blocks a node's process if the disk operation `number` is a write of its main thread that does not return soon.
-pub(crate) fn block_if_write_hangs(hosts: &mut Hosts, index: u32, number: u32) {
-    let process = &mut hosts.procs[index as usize];
+pub(crate) fn block_if_write_hangs(hosts: &mut Hosts, index: NodeId, number: u32) {
+    let process = &mut hosts.procs[index];
     let Some(op) = process.disk.hanging_write(number, process.starts) else { return };
     // A node queues many writes of a snapshot at once, so their delay alone does not say that one hangs.
     let stalls_transfer =
@@ -22,8 +23,8 @@ pub(crate) fn block_if_write_hangs(hosts: &mut Hosts, index: u32, number: u32) {
 }
 
 /// The write returns. The process sees its result before everything that arrived meanwhile.
-pub(crate) fn unblock(hosts: &mut Hosts, index: u32, result: Input) {
-    let process = &mut hosts.procs[index as usize];
+pub(crate) fn unblock(hosts: &mut Hosts, index: NodeId, result: Input) {
+    let process = &mut hosts.procs[index];
     process.blocked_on = None;
     process.pending.push_front((result, hosts.s.trace.cause));
     hosts.schedule_turn_end(index);

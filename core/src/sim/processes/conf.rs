@@ -6,6 +6,7 @@ use crate::sim::compat::startup;
 use crate::sim::compat::versions::marked;
 use crate::sim::machines::disk::Disk;
 use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::{ALL_NODES, Machine, MachineChange};
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::{End, Process};
@@ -123,7 +124,7 @@ pub(crate) fn plan_machines(
     hosts: &Hosts,
     node: &str,
     change: &MachineChange,
-) -> Result<Vec<(u32, Machine)>, String> {
+) -> Result<Vec<(NodeId, Machine)>, String> {
     let named = if node == ALL_NODES { None } else { Some(hosts.node_named(node)?) };
     hosts
         .present()

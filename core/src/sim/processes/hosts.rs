@@ -15,6 +15,7 @@ use crate::sim::machines::net::Net;
 use crate::sim::machines::queue::{Ev, Sched};
 use crate::sim::machines::trace::{Tag, TraceKind};
 use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::observation::Observation;
 use crate::sim::model::program::ProgramKind;
@@ -92,11 +93,21 @@ impl Hosts {
         }
     }
 
-    pub fn node_index(&self, name: &str) -> Option<u32> {
-        self.procs.iter().position(|p| p.name == name).map(|i| i as u32)
+    /// Returns all nodes, including the removed ones.
+    pub fn ids(&self) -> impl Iterator<Item = NodeId> + use<> {
+        (0..self.procs.len() as u32).map(NodeId)
     }
 
-    pub fn node_named(&self, name: &str) -> Result<u32, String> {
+    /// Returns a node's process. An ID from the public API may have none.
+    pub fn process(&self, node: NodeId) -> Option<&Process> {
+        self.procs.get(node.0 as usize)
+    }
+
+    pub fn node_index(&self, name: &str) -> Option<NodeId> {
+        self.procs.iter().position(|p| p.name == name).map(|i| NodeId(i as u32))
+    }
+
+    pub fn node_named(&self, name: &str) -> Result<NodeId, String> {
         match self.node_index(name) {
             Some(index) if self.is_removed(index) => {
                 Err(format!("{name} was removed; `add-node {}` creates a new one", show_name(name)))
@@ -113,21 +124,21 @@ impl Hosts {
         })
     }
 
-    pub fn node_of_id(&self, id: &str) -> Option<u32> {
+    pub fn node_of_id(&self, id: &str) -> Option<NodeId> {
         let has = |p: &Process| p.cluster_id().is_some_and(|name| name.as_str() == id);
-        self.procs.iter().position(has).map(|i| i as u32)
+        self.procs.iter().position(has).map(|i| NodeId(i as u32))
     }
 
-    pub fn node_of_address(&self, host: &str, port: u16) -> Option<u32> {
-        self.net.reach(host, port).filter(|&index| self.program_of(index).is_some())
+    pub fn node_of_address(&self, host: &str, port: u16) -> Option<NodeId> {
+        self.net.reach(host, port).filter(|&index| self.program_of(index).is_some()).map(NodeId)
     }
 
-    pub fn node_at_place(&self, (ip, port): &Place) -> Option<u32> {
-        self.node_of_address(ip, *port).filter(|&node| self.procs[node as usize].port == *port)
+    pub fn node_at_place(&self, (ip, port): &Place) -> Option<NodeId> {
+        self.node_of_address(ip, *port).filter(|&node| self.procs[node].port == *port)
     }
 
     pub fn name_at_place(&self, place: &Place) -> String {
-        let name = self.node_at_place(place).map(|node| self.name_of_host(node).to_owned());
+        let name = self.node_at_place(place).map(|node| self.name_of_host(node.0).to_owned());
         name.unwrap_or_else(|| format!("{}:{}", place.0, place.1))
     }
 
@@ -139,13 +150,13 @@ impl Hosts {
         self.procs.get(host as usize).map(|process| process.kind)
     }
 
-    pub fn is_removed(&self, node: u32) -> bool {
-        self.procs.get(node as usize).is_some_and(|process| process.removed)
+    pub fn is_removed(&self, node: NodeId) -> bool {
+        self.process(node).is_some_and(|process| process.removed)
     }
 
     /// The processes of the nodes that were not removed, with their numbers.
-    pub fn present(&self) -> impl Iterator<Item = (u32, &Process)> {
-        (0..).zip(&*self.procs).filter(|(_, process)| !process.removed)
+    pub fn present(&self) -> impl Iterator<Item = (NodeId, &Process)> {
+        self.ids().zip(&*self.procs).filter(|(_, process)| !process.removed)
     }
 
     /// The processes whose programs have keys, running or not.
@@ -153,30 +164,30 @@ impl Hosts {
         self.procs.iter().filter(|process| process.kind.holds_data() && !process.removed)
     }
 
-    pub fn sentinels(&self) -> impl Iterator<Item = u32> {
+    pub fn sentinels(&self) -> impl Iterator<Item = NodeId> {
         self.present().filter(|(_, process)| process.kind == ProgramKind::Sentinel).map(|(index, _)| index)
     }
 
     pub fn node(&self, name: &str) -> Option<&Node> {
-        self.procs[self.node_index(name)? as usize].node()
+        self.procs[self.node_index(name)?].node()
     }
 
-    pub fn node_at(&self, node: u32) -> Option<&Node> {
-        self.procs.get(node as usize)?.node()
+    pub fn node_at(&self, node: NodeId) -> Option<&Node> {
+        self.process(node)?.node()
     }
 
-    pub fn sentinel_node(&self, index: u32) -> Option<&Node> {
-        match &self.procs.get(index as usize)?.program {
+    pub fn sentinel_node(&self, index: NodeId) -> Option<&Node> {
+        match &self.process(index)?.program {
             Some(Running::Sentinel(node)) => Some(node),
             _ => None,
         }
     }
 
-    pub fn sentinel_view(&self, index: u32) -> Option<SentinelView> {
+    pub fn sentinel_view(&self, index: NodeId) -> Option<SentinelView> {
         Some(self.sentinel_node(index)?.sentinel()?.view(self.clocks_of(index).wall_ms()))
     }
 
-    pub fn sentinel_belief(&self, index: u32, name: Option<&str>) -> Option<MasterView> {
+    pub fn sentinel_belief(&self, index: NodeId, name: Option<&str>) -> Option<MasterView> {
         self.sentinel_view(index)?
             .masters
             .into_iter()
@@ -184,27 +195,26 @@ impl Hosts {
     }
 
     /// The number of the node that a replica follows.
-    pub fn master_of(&self, node: &Node) -> Option<u32> {
+    pub fn master_of(&self, node: &Node) -> Option<NodeId> {
         let master = node.replication().master.as_ref()?;
         self.node_of_address(&master.host, master.port)
     }
 
-    pub fn master_followed_by(&self, replica: u32) -> Option<u32> {
+    pub fn master_followed_by(&self, replica: NodeId) -> Option<NodeId> {
         let node = self.node_at(replica)?;
         if let Some(cluster) = node.cluster() {
             return self.node_of_id(cluster.nodes()[cluster.myself().slaveof?].name.as_str());
         }
         let link = node.replication().master.as_ref()?;
-        self.node_of_address(&link.host, link.port)
-            .filter(|&node| self.procs[node as usize].port == link.port)
+        self.node_of_address(&link.host, link.port).filter(|&node| self.procs[node].port == link.port)
     }
 
-    pub fn clocks_of(&self, node: u32) -> Now {
-        self.procs.get(node as usize).map(|p| p.clock.now(self.s.now_us)).unwrap_or_default()
+    pub fn clocks_of(&self, node: NodeId) -> Now {
+        self.process(node).map(|p| p.clock.now(self.s.now_us)).unwrap_or_default()
     }
 
-    pub fn conf_on_disk(&self, node: u32) -> String {
-        let bytes = self.procs[node as usize].disk.read_file(CONF_PATH).unwrap_or_default();
+    pub fn conf_on_disk(&self, node: NodeId) -> String {
+        let bytes = self.procs[node].disk.read_file(CONF_PATH).unwrap_or_default();
         String::from_utf8_lossy(&bytes).into_owned()
     }
 
@@ -215,27 +225,27 @@ impl Hosts {
     }
 
     /// Adds a line of a program or of the kernel to a node's log.
-    pub fn log(&mut self, index: u32, level: LogLevel, text: String) {
+    pub fn log(&mut self, index: NodeId, level: LogLevel, text: String) {
         self.append_log(index, level, text, None);
     }
 
     /// Logs an observation, and makes its trace record the cause of what follows. Returns that record.
-    pub fn observe(&mut self, index: u32, what: Observation) -> u64 {
+    pub fn observe(&mut self, index: NodeId, what: Observation) -> u64 {
         self.append_log(index, what.level(), what.log_line(), Some(what));
         self.s.trace.cause = self.s.trace.last_id();
         self.s.trace.cause
     }
 
-    fn append_log(&mut self, index: u32, level: LogLevel, text: String, what: Option<Observation>) {
+    fn append_log(&mut self, index: NodeId, level: LogLevel, text: String, what: Option<Observation>) {
         let now = self.s.now_us;
-        self.s.trace.fold(Tag::Log, now, u64::from(index), level as u64);
+        self.s.trace.fold(Tag::Log, now, u64::from(index.0), level as u64);
         self.s.trace.fold_bytes(text.as_bytes());
-        self.s.trace.note_log(now, index, level, &text, what.as_ref());
+        self.s.trace.note_log(now, index.0, level, &text, what.as_ref());
         self.log_lines += 1;
         if let Some(logged) = &mut self.logged {
-            logged.push(index);
+            logged.push(index.0);
         }
-        let process = &mut self.procs[index as usize];
+        let process = &mut self.procs[index];
         let wall_us = process.clock.now(now).wall_us;
         if let Some(what) = what {
             process.observations.push((self.log_lines, what));
@@ -250,23 +260,24 @@ impl Hosts {
         });
     }
 
-    pub fn node_event(&mut self, index: u32, event: Event) {
+    pub fn node_event(&mut self, index: NodeId, event: Event) {
         let now = self.s.now_us;
-        self.s.trace.note(now, || TraceKind::Node { node: index, event: event.clone() });
+        self.s.trace.note(now, || TraceKind::Node { node: index.0, event: event.clone() });
         // A report is no change of state, and a failure in a large cluster brings very many.
         if !matches!(event, Event::Report { .. }) {
-            self.s.trace.fold(Tag::NodeEvent, now, u64::from(index), 0);
+            self.s.trace.fold(Tag::NodeEvent, now, u64::from(index.0), 0);
             self.tape.push(now, Some(index), TapeKind::Node { event });
         }
     }
 
-    pub fn set_life(&mut self, index: u32, life: Life) {
+    pub fn set_life(&mut self, index: NodeId, life: Life) {
         let now = self.s.now_us;
-        let process = &mut self.procs[index as usize];
+        let process = &mut self.procs[index];
+        debug_assert_eq!(life.has_process(), process.program.is_some(), "only a live process has a program");
         process.life = life.clone();
         process.since_us = now;
-        self.s.trace.fold(Tag::Life, now, u64::from(index), life_number(&life));
-        self.s.trace.note(now, || TraceKind::Process { node: index, life: life.clone() });
+        self.s.trace.fold(Tag::Life, now, u64::from(index.0), life_number(&life));
+        self.s.trace.note(now, || TraceKind::Process { node: index.0, life: life.clone() });
         self.tape.push(now, Some(index), TapeKind::Process { life });
     }
 
@@ -276,33 +287,33 @@ impl Hosts {
     }
 
     /// Keeps in mind which node id a process has.
-    pub fn know_id(&mut self, index: u32, node: &Node) {
+    pub fn know_id(&mut self, index: NodeId, node: &Node) {
         let Some(name) = node.cluster().map(|cluster| cluster.myself().name) else { return };
-        self.procs[index as usize].last_id = Some(name);
-        self.s.trace.know(index, name.as_str());
+        self.procs[index].last_id = Some(name);
+        self.s.trace.know(index.0, name.as_str());
     }
 
     /// Keeps in mind which id a Sentinel has, and which node its event is about.
-    pub fn know_sentinel(&mut self, index: u32, node: &Node, event: &crate::event::SentinelEvent) {
-        let about = event.about.as_ref().and_then(|place| Some((place, self.node_at_place(place)?)));
+    pub fn know_sentinel(&mut self, index: NodeId, node: &Node, event: &crate::event::SentinelEvent) {
+        let about = event.about.as_ref().and_then(|place| Some((place, self.node_at_place(place)?.0)));
         if let Some(sentinel) = node.sentinel() {
-            self.s.trace.know_sentinel(index, sentinel.id(), about);
+            self.s.trace.know_sentinel(index.0, sentinel.id(), about);
         }
     }
 
-    pub fn collect_changes(&mut self, index: u32) {
+    pub fn collect_changes(&mut self, index: NodeId) {
         if !self.recording_changes {
             return;
         }
-        let process = &mut self.procs[index as usize];
+        let process = &mut self.procs[index];
         for (path, kind) in process.disk.take_changes() {
             self.changes.push(DurableChange { node: process.name.clone(), path, kind });
         }
     }
 
     /// Sees to it that the outputs of the turn under way are carried out and that what waits is looked at.
-    pub fn schedule_turn_end(&mut self, index: u32) {
-        let process = &mut self.procs[index as usize];
+    pub fn schedule_turn_end(&mut self, index: NodeId) {
+        let process = &mut self.procs[index];
         let at = process.busy_until_us.max(self.s.now_us);
         if process.blocked_on.is_none() && process.free_at_us.is_none_or(|set| set > at) {
             process.free_at_us = Some(at);
@@ -311,8 +322,8 @@ impl Hosts {
     }
 
     /// Puts a node's timer into the queue, unless an earlier one is there: that one will look again.
-    pub fn set_timer(&mut self, index: u32) {
-        let process = &mut self.procs[index as usize];
+    pub fn set_timer(&mut self, index: NodeId) {
+        let process = &mut self.procs[index];
         let Some(at) = process.due_us().filter(|_| process.blocked_on.is_none()) else { return };
         // A node that always wants another turn at once does not stop the world.
         let at = at.max(self.s.now_us + 1).max(process.busy_until_us);

@@ -6,6 +6,7 @@
 use crate::host::Listener;
 use crate::host::resolver::{LookupError, Resolver, TIMEOUT_US};
 use crate::sim::machines::net::dns::{Dns, DnsRule};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::observation::Observation;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::program::sentinel::update_resolvers;
@@ -48,15 +49,15 @@ pub(crate) fn recompute_dns(hosts: &mut Hosts) {
     let before = std::mem::replace(&mut hosts.net.dns, dns);
     // This copies each node that a checkpoint shares.
     if !(before.is_empty() && hosts.net.dns.is_empty()) {
-        (0..hosts.procs.len() as u32).for_each(|index| set_resolver(hosts, index));
+        hosts.ids().for_each(|index| set_resolver(hosts, index));
     }
     update_resolvers(hosts);
 }
 
 /// Tells a Redis server which of its lookups fail.
-pub(crate) fn set_resolver(hosts: &mut Hosts, index: u32) {
-    let dns = hosts.net.dns_of(index);
-    if let Some(node) = hosts.procs[index as usize].node_mut() {
+pub(crate) fn set_resolver(hosts: &mut Hosts, index: NodeId) {
+    let dns = hosts.net.dns_of(index.0);
+    if let Some(node) = hosts.procs[index].node_mut() {
         let has_faults = !dns.is_empty();
         let resolver: Resolver = Rc::new(move |name| dns.look_up(name).err());
         node.set_resolver(has_faults.then_some(resolver));
@@ -66,14 +67,14 @@ pub(crate) fn set_resolver(hosts: &mut Hosts, index: u32) {
 /// A turn has reached a lookup that hung when the turn began. Returns true if it blocks the process.
 ///
 /// The first one of a turn always does, because the program has counted on that time. A later one does only while its fault lasts.
-pub(crate) fn block_in_lookup(hosts: &mut Hosts, index: u32, name: String) -> bool {
-    let hangs = hosts.net.outdated_address(index, &name) == Err(LookupError::Hangs);
-    let (now, process) = (hosts.s.now_us, &mut hosts.procs[index as usize]);
+pub(crate) fn block_in_lookup(hosts: &mut Hosts, index: NodeId, name: String) -> bool {
+    let hangs = hosts.net.outdated_address(index.0, &name) == Err(LookupError::Hangs);
+    let (now, process) = (hosts.s.now_us, &mut hosts.procs[index]);
     if !hangs && process.lookup.is_some() {
         return false;
     }
     let hang = Observation::LookupHangs { name: name.clone() };
-    hosts.s.trace.cause = hosts.s.trace.note_log(now, index, hang.level(), &hang.log_line(), Some(&hang));
+    hosts.s.trace.cause = hosts.s.trace.note_log(now, index.0, hang.level(), &hang.log_line(), Some(&hang));
     let unopened = process.lookup.take().map(|before| before.unopened).unwrap_or_default();
     process.lookup = Some(Box::new(Lookup { name, unopened }));
     process.busy_until_us = now + TIMEOUT_US;
@@ -82,15 +83,15 @@ pub(crate) fn block_in_lookup(hosts: &mut Hosts, index: u32, name: String) -> bo
 }
 
 /// The turn that was blocked is over.
-pub(crate) fn end_lookups(hosts: &mut Hosts, index: u32) {
-    if let Some(lookup) = hosts.procs[index as usize].lookup.take() {
-        hosts.net.hosts[index as usize].ports.extend(lookup.unopened);
+pub(crate) fn end_lookups(hosts: &mut Hosts, index: NodeId) {
+    if let Some(lookup) = hosts.procs[index].lookup.take() {
+        hosts.net.hosts[index.0 as usize].ports.extend(lookup.unopened);
     }
 }
 
 /// A process has started. If it is a Sentinel whose first turn blocks in a lookup, it does not listen yet.
-pub(crate) fn listen_after_lookups(hosts: &mut Hosts, index: u32) {
-    let process = &mut hosts.procs[index as usize];
+pub(crate) fn listen_after_lookups(hosts: &mut Hosts, index: NodeId) {
+    let process = &mut hosts.procs[index];
     if process.kind.holds_data() {
         return;
     }
@@ -98,20 +99,20 @@ pub(crate) fn listen_after_lookups(hosts: &mut Hosts, index: u32) {
     let first = marked.map(|name| Box::new(Lookup { name: name.to_owned(), unopened: Vec::new() }));
     process.lookup = process.lookup.take().or(first);
     if let Some(lookup) = &mut process.lookup {
-        lookup.unopened = std::mem::take(&mut hosts.net.hosts[index as usize].ports);
+        lookup.unopened = std::mem::take(&mut hosts.net.hosts[index.0 as usize].ports);
     }
 }
 
-pub(crate) fn hanging_lookup(hosts: &Hosts, node: u32) -> Option<&str> {
-    Some(&hosts.procs.get(node as usize)?.lookup.as_ref()?.name)
+pub(crate) fn hanging_lookup(hosts: &Hosts, node: NodeId) -> Option<&str> {
+    Some(&hosts.process(node)?.lookup.as_ref()?.name)
 }
 
 /// Returns the DNS fault that keeps a replica from connecting to its master, in words.
-pub(crate) fn dns_blocker(hosts: &Hosts, replica: u32) -> Option<String> {
+pub(crate) fn dns_blocker(hosts: &Hosts, replica: NodeId) -> Option<String> {
     let link = hosts.node_at(replica)?.status().master.filter(|link| !link.up)?;
-    if hosts.net.outdated_address(replica, &link.host) == Ok(None) {
+    if hosts.net.outdated_address(replica.0, &link.host) == Ok(None) {
         return None;
     }
     let faults = hosts.faults.iter().filter_map(|active| active.fault.as_dns());
-    faults.filter(|dns| dns.affects(hosts.name_of_host(replica), &link.host)).last().map(|dns| dns.words())
+    faults.filter(|dns| dns.affects(hosts.name_of_host(replica.0), &link.host)).last().map(|dns| dns.words())
 }

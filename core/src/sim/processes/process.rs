@@ -7,6 +7,7 @@ use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::machines::clock::Clock;
 use crate::sim::machines::disk::Disk;
 use crate::sim::model::fault::Unsynced;
+use crate::sim::model::ids::{NodeId, index_by};
 use crate::sim::model::life::Life;
 use crate::sim::model::machine::Machine;
 use crate::sim::model::observation::Observation;
@@ -118,6 +119,8 @@ pub(crate) struct Process {
     /// The seed of its next start, if that is not to be drawn.
     pub next_seed: Option<u64>,
 }
+
+index_by!(NodeId, Process);
 
 impl Process {
     /// A node of a world, before its first start. Its disk is empty.

@@ -3,9 +3,10 @@
 //! A simulated node has only a writable configuration file. An import marks what returns (`sim::marks`). The host
 //! keeps the configuration that had the marks, and puts those settings back into the file whenever the process starts.
 
-use crate::sim::compat::marks::{self};
+use crate::sim::compat::marks;
 use crate::sim::compat::startup::{ADOPTED, WHOLE_FILE, marked_in};
 use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
 use std::rc::Rc;
@@ -75,22 +76,22 @@ impl Process {
 }
 
 /// Returns a node's configuration with the settings that return at every start, if the file on its disk differs.
-pub(crate) fn restored_conf(hosts: &Hosts, index: u32) -> Option<String> {
-    let (source, on_disk) = (hosts.procs[index as usize].source.as_ref()?, hosts.conf_on_disk(index));
+pub(crate) fn restored_conf(hosts: &Hosts, index: NodeId) -> Option<String> {
+    let (source, on_disk) = (hosts.procs[index].source.as_ref()?, hosts.conf_on_disk(index));
     Some(source.next_conf(&on_disk))
         .filter(|conf| marks::strip(conf).lines().ne(marks::strip(&on_disk).lines()))
 }
 
-pub(crate) fn source_conf(hosts: &Hosts, node: u32) -> String {
+pub(crate) fn source_conf(hosts: &Hosts, node: NodeId) -> String {
     let on_disk = hosts.conf_on_disk(node);
-    match hosts.procs[node as usize].source.as_ref().filter(|source| source.is_whole_file()) {
+    match hosts.procs[node].source.as_ref().filter(|source| source.is_whole_file()) {
         Some(source) => marks::copy(&source.file, &on_disk),
         None => on_disk,
     }
 }
 
-pub(crate) fn returns_as_replica(hosts: &Hosts, node: u32) -> bool {
-    let Some(source) = &hosts.procs[node as usize].source else { return false };
+pub(crate) fn returns_as_replica(hosts: &Hosts, node: NodeId) -> bool {
+    let Some(source) = &hosts.procs[node].source else { return false };
     let conf = source.next_conf("");
     let mut lines = ["replicaof", "slaveof"].into_iter().filter_map(|it| last_line(&conf, it));
     lines.any(|line| !line.to_ascii_lowercase().ends_with("no one"))

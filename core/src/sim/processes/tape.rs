@@ -3,6 +3,7 @@
 use crate::event::Event;
 use crate::sim::compat::action::Action;
 use crate::sim::compat::fault::Fault;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::support::chunks::Chunks;
 use serde::Serialize;
@@ -75,11 +76,11 @@ impl Tape {
         self.changes.iter_from(self.changes.partition_point(|change| change.number <= number))
     }
 
-    pub fn push(&mut self, at_us: u64, node: Option<u32>, what: TapeKind) {
+    pub fn push(&mut self, at_us: u64, node: Option<NodeId>, what: TapeKind) {
         self.last += 1;
         if self.changes.len() == TAPE_LEN_MAX {
             self.changes.drop_first();
         }
-        self.changes.push(TapeChange { number: self.last, at_us, node, what });
+        self.changes.push(TapeChange { number: self.last, at_us, node: node.map(|it| it.0), what });
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn zones(hosts: &Hosts) -> Vec<Zone> {
     for (node, process) in hosts.present() {
         let machine = Some(process.ip.as_str()).filter(|ip| are_machines && !is_shared(ip));
         if let Some(zone) = process.zone.as_deref().or(machine) {
-            zones.entry(zone).or_default().push(node);
+            zones.entry(zone).or_default().push(node.0);
         }
     }
     if are_machines && (zones.len() < 2 || zones.values().all(|nodes| nodes.len() == 1)) {
@@ -66,7 +66,7 @@ pub(crate) fn put_in_zone(hosts: &mut Hosts, zone: &str, nodes: &[String]) {
     let label = zone_label(hosts, zone);
     for node in nodes {
         if let Some(index) = hosts.node_index(node) {
-            hosts.procs[index as usize].zone.clone_from(&label);
+            hosts.procs[index].zone.clone_from(&label);
         }
     }
 }

@@ -6,6 +6,7 @@ use crate::sim::clients::client::ClientEvent;
 use crate::sim::compat::action::{Action, ActionRecord, ConfChange};
 use crate::sim::machines::trace::{Tag, TraceKind};
 use crate::sim::model::files::FileBody;
+use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::op::Op;
 use crate::sim::processes::faults::check::power_losses;
 use crate::sim::processes::process::End;
@@ -35,6 +36,7 @@ impl World {
         self.record(&op, node);
         let made = self.execute(op);
         self.deliver_notices();
+        debug_assert!(self.clients.all.iter().all(|it| it.link.signs.is_empty()), "observers miss a call");
         self.poll_recorder();
         Ok(made)
     }
@@ -46,7 +48,7 @@ impl World {
     }
 
     /// Adds an operation to the hash, the trace, the list of actions and the tape.
-    fn record(&mut self, op: &Op, node: Option<u32>) {
+    fn record(&mut self, op: &Op, node: Option<NodeId>) {
         let (at_us, after_events, action) = (self.hosts.s.now_us, self.events, op.clone().into());
         let record = ActionRecord { at_us, after_events, action };
         let action = record.action.without_bytes();
@@ -87,17 +89,17 @@ impl World {
             Op::Resume { node } => self.with_node(&node, World::resume_manually),
             Op::Restart { node, conf, version, empty_disk } => {
                 let index = self.hosts.node_index(&node)?;
-                let change = ConfChange::of(conf, version, self.hosts.procs[index as usize].machine).ok()?;
+                let change = ConfChange::of(conf, version, self.hosts.procs[index].machine).ok()?;
                 self.begin_restart(index, change, empty_disk);
             }
             Op::WipeDisk { node } => self.with_node(&node, World::wipe_disk),
             Op::Readdress { node, ip } => self.with_node(&node, |w, i| w.readdress(i, ip)),
             Op::WriteConf { node, conf } => self.with_node(&node, |w, i| w.write_conf(i, &conf)),
             Op::CopyFile { node, path, to, to_path } => {
-                let (node, to) = (self.node_index(&node)?, self.node_index(&to)?);
-                let file = self.hosts.procs[node as usize].disk.read_file(&path)?;
+                let (node, to) = (self.hosts.node_index(&node)?, self.hosts.node_index(&to)?);
+                let file = self.hosts.procs[node].disk.read_file(&path)?;
                 let to_path = to_path.unwrap_or_else(|| path.clone());
-                let how = End::Copied { node, path, to_path: to_path.clone() };
+                let how = End::Copied { node: node.0, path, to_path: to_path.clone() };
                 self.change_disk(to, how, |disk, _| disk.preload(&to_path, &file));
             }
             Op::SyncDisk { node } => self.with_node(&node, World::sync_disk),
@@ -118,28 +120,30 @@ impl World {
                 self.hosts.net.delay_message(&mut self.hosts.s, message, by_us)
             }
             Op::DuplicateMessage { message } => self.hosts.net.duplicate_message(&self.hosts.s, message),
-            Op::OpenTerminal { target } => return Some(self.clients.add_terminal(&mut self.hosts, &target)),
-            Op::AddClient { name } => return Some(self.clients.add_plain_client(&mut self.hosts, name)),
-            Op::TypeLine { terminal, line } => self.client_event(terminal, ClientEvent::Line(line)),
-            Op::Interrupt { terminal } => self.client_event(terminal, ClientEvent::Interrupt),
+            Op::OpenTerminal { target } => {
+                return Some(self.clients.add_terminal(&mut self.hosts, &target).0);
+            }
+            Op::AddClient { name } => return Some(self.clients.add_plain_client(&mut self.hosts, name).0),
+            Op::TypeLine { terminal, line } => self.client_event(ClientId(terminal), ClientEvent::Line(line)),
+            Op::Interrupt { terminal } => self.client_event(ClientId(terminal), ClientEvent::Interrupt),
             Op::Connect { client, node } => self.with_node(&node, |w, i| {
-                let (ip, port) = (w.hosts.procs[i as usize].ip.clone(), w.hosts.procs[i as usize].port);
-                w.client_event(client, ClientEvent::Connect { ip, port });
+                let (ip, port) = (w.hosts.procs[i].ip.clone(), w.hosts.procs[i].port);
+                w.client_event(ClientId(client), ClientEvent::Connect { ip, port });
             }),
-            Op::Send { client, bytes } if self.clients.is_for_application(client, &bytes) => {
+            Op::Send { client, bytes } if self.clients.is_for_application(ClientId(client), &bytes) => {
                 for line in String::from_utf8_lossy(&bytes).lines() {
-                    if self.clients.take_application_line(&mut self.hosts, client, line) {
+                    if self.clients.take_application_line(&mut self.hosts, ClientId(client), line) {
                         self.recompute_network();
                     }
-                    self.read_signs(client);
+                    self.read_signs(ClientId(client));
                 }
             }
-            Op::Send { client, bytes } => self.client_event(client, ClientEvent::Send(bytes)),
-            Op::Disconnect { client } => self.client_event(client, ClientEvent::Disconnect),
+            Op::Send { client, bytes } => self.client_event(ClientId(client), ClientEvent::Send(bytes)),
+            Op::Disconnect { client } => self.client_event(ClientId(client), ClientEvent::Disconnect),
             Op::StartWorkload { name, workload } => {
                 let client = self.clients.begin_workload(&mut self.hosts, name, *workload);
                 self.read_signs(client);
-                return Some(client);
+                return Some(client.0);
             }
             Op::StopWorkload { name } => {
                 let client = self.clients.end_workload(&mut self.hosts, &name)?;
@@ -148,17 +152,17 @@ impl World {
             Op::StartApp { name, code, .. } => {
                 let client = self.clients.begin_app(&mut self.hosts, self.actions.len() - 1, name, &code);
                 self.read_signs(client);
-                return Some(client);
+                return Some(client.0);
             }
             Op::StopApp { name } => {
-                let client = self.app_number(&name)?;
+                let client = self.clients.app_number(&self.hosts, &name)?;
                 self.clients.end_app(&mut self.hosts, client, AppState::Stopped);
                 self.read_signs(client);
             }
             Op::MoveSlots { slots, to, login } => {
                 let client = self.clients.begin_slot_move(&mut self.hosts, &slots, &to, login)?;
                 self.client_event(client, ClientEvent::Timer);
-                return Some(client);
+                return Some(client.0);
             }
             Op::AddNode { node, version } => self.add_node(&node.packed(version)),
             Op::RemoveNode { node } => self.with_node(&node, World::remove_node),
@@ -172,8 +176,8 @@ impl World {
         None
     }
 
-    pub(crate) fn with_node(&mut self, name: &str, then: impl FnOnce(&mut World, u32)) {
-        if let Some(index) = self.node_index(name) {
+    pub(crate) fn with_node(&mut self, name: &str, then: impl FnOnce(&mut World, NodeId)) {
+        if let Some(index) = self.hosts.node_index(name) {
             then(self, index);
         }
     }

@@ -5,6 +5,7 @@ use crate::rng::Rng;
 use crate::sim::machines::disk::{ChangeKind, Disk, DurableChange, same_file};
 use crate::sim::model::deployment::CONF_PATH;
 use crate::sim::model::files::{FileBody, IMAGE_LEN_MAX};
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::conf::write_mark;
 use crate::sim::processes::process::End;
 use crate::version::Version;
@@ -12,38 +13,38 @@ use std::collections::BTreeMap;
 
 impl World {
     /// Changes a node's disk from outside of its process, and tells all who must know.
-    pub(crate) fn change_disk(&mut self, index: u32, how: End, change: impl FnOnce(&mut Disk, &mut Rng)) {
+    pub(crate) fn change_disk(&mut self, index: NodeId, how: End, change: impl FnOnce(&mut Disk, &mut Rng)) {
         // A wiped disk keeps its configuration file.
         if let Some(checker) =
             self.watch.checker.as_mut().filter(|_| !matches!(how, End::Power(_) | End::Wiped))
         {
-            checker.disk_changed(index);
+            checker.disk_changed(index.0);
         }
-        let disk = &mut self.hosts.procs[index as usize].disk;
+        let disk = &mut self.hosts.procs[index].disk;
         let watched = self.watch.ledger.as_mut().map(|ledger| (ledger, disk.clone()));
         change(disk, &mut self.hosts.s.rng);
-        let machine = self.hosts.procs[index as usize].machine;
-        self.hosts.procs[index as usize].keep_marks(crate::sim::processes::conf::MarkChange::of(&how));
+        let machine = self.hosts.procs[index].machine;
+        self.hosts.procs[index].keep_marks(crate::sim::processes::conf::MarkChange::of(&how));
         if matches!(&how, End::Conf) || matches!(&how, End::Uploaded { path } if same_file(path, CONF_PATH)) {
-            self.hosts.procs[index as usize].keep_source();
+            self.hosts.procs[index].keep_source();
         }
         if let Some((ledger, before)) = watched {
             ledger.at(self.hosts.s.now_us, self.hosts.s.trace.last_id());
-            ledger.disk_changed(&self.hosts.procs, index, &before, how);
+            ledger.disk_changed(&self.hosts.procs, index.0, &before, how);
         }
         self.hosts.collect_changes(index);
         self.machine_changed(index, &machine);
     }
 
     /// The kernel of a node writes back what is dirty.
-    pub(crate) fn sync_disk(&mut self, index: u32) {
-        self.hosts.procs[index as usize].disk.write_back();
+    pub(crate) fn sync_disk(&mut self, index: NodeId) {
+        self.hosts.procs[index].disk.write_back();
         self.hosts.collect_changes(index);
         self.end_spent_faults(index);
     }
 
     /// Takes everything off a node's disk but its redis.conf.
-    pub(crate) fn wipe_disk(&mut self, index: u32) {
+    pub(crate) fn wipe_disk(&mut self, index: NodeId) {
         self.change_disk(index, End::Wiped, |disk, _| {
             let conf = disk.read_file(CONF_PATH).unwrap_or_default();
             disk.wipe();
@@ -52,27 +53,27 @@ impl World {
     }
 
     /// Replaces a node's redis.conf.
-    pub(crate) fn write_conf(&mut self, index: u32, conf: &str) {
+    pub(crate) fn write_conf(&mut self, index: NodeId, conf: &str) {
         self.change_disk(index, End::Conf, |disk, _| disk.preload(CONF_PATH, conf.as_bytes()));
     }
 
     /// Installs another version on a host. A process that is running continues as the old one.
-    pub(crate) fn install(&mut self, index: u32, version: Version) {
-        if self.hosts.procs[index as usize].installed != Some(version) {
+    pub(crate) fn install(&mut self, index: NodeId, version: Version) {
+        if self.hosts.procs[index].installed != Some(version) {
             self.change_disk(index, End::Installed(version), |disk, _| write_mark(disk, version));
         }
     }
 
     /// Puts a file on a node's disk, durable at once.
-    pub(crate) fn upload(&mut self, index: u32, path: &str, body: &FileBody) {
-        let bytes = body.bytes(self.clocks_of(index).wall_us);
+    pub(crate) fn upload(&mut self, index: NodeId, path: &str, body: &FileBody) {
+        let bytes = body.bytes(self.clocks_of(index.0).wall_us);
         self.change_disk(index, End::Uploaded { path: path.to_owned() }, |disk, _| {
             disk.preload(path, &bytes)
         });
     }
 
     /// Deletes a file, or the files of a folder, for good.
-    pub(crate) fn delete_file(&mut self, index: u32, path: &str) {
+    pub(crate) fn delete_file(&mut self, index: NodeId, path: &str) {
         // No unfinished rename brings it back.
         self.sync_disk(index);
         self.change_disk(index, End::Deleted { path: path.to_owned() }, |disk, _| disk.delete(path));

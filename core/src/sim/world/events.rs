@@ -10,6 +10,7 @@ use crate::sim::compat::action::ActionRecord;
 use crate::sim::machines::net::{Mail, Notice, Owner};
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::deployment::Formation;
+use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::life::Life;
 use crate::sim::observers::ledger::UNFOLDED_US;
 use crate::sim::processes::backlog;
@@ -119,7 +120,7 @@ impl World {
             self.hosts.s.trace.cause = 0;
             let client = self.clients.app_turn(&mut self.hosts)?;
             self.read_signs(client);
-            return Some(self.end_event(StepKind::Client { client }));
+            return Some(self.end_event(StepKind::Client { client: client.0 }));
         }
         loop {
             let ev = self.hosts.s.pop_until(until_us)?;
@@ -129,26 +130,26 @@ impl World {
                     if !self.wake(node) {
                         continue;
                     }
-                    StepKind::Wake { node }
+                    StepKind::Wake { node: node.0 }
                 }
                 Ev::Free { node } => {
                     if !self.end_turn(node) {
                         continue;
                     }
-                    StepKind::Turn { node }
+                    StepKind::Turn { node: node.0 }
                 }
                 Ev::Disk { node, op } => {
                     self.disk_done(node, op);
-                    StepKind::Disk { node }
+                    StepKind::Disk { node: node.0 }
                 }
                 Ev::Writeback { node } => {
                     if !self.write_back(node) {
                         continue;
                     }
-                    StepKind::Disk { node }
+                    StepKind::Disk { node: node.0 }
                 }
                 Ev::Client { client, generation } => {
-                    if !self.clients.all[client as usize].link.timer_is(generation) {
+                    if !self.clients.all[client].link.timer_is(generation) {
                         continue;
                     }
                     if self.clients.waits_for_long_work(&self.hosts, &self.sizes, client) {
@@ -156,7 +157,7 @@ impl World {
                     } else {
                         self.client_event(client, ClientEvent::Timer);
                     }
-                    StepKind::Client { client }
+                    StepKind::Client { client: client.0 }
                 }
                 Ev::FaultOver { fault } => {
                     if !self.fault_over(fault) {
@@ -168,9 +169,9 @@ impl World {
                     if !self.continue_restart(node) {
                         continue;
                     }
-                    StepKind::Restart { node }
+                    StepKind::Restart { node: node.0 }
                 }
-                Ev::Supervisor { node } if self.wake_supervisor(node) => StepKind::Restart { node },
+                Ev::Supervisor { node } if self.wake_supervisor(node) => StepKind::Restart { node: node.0 },
                 Ev::Pods if self.kubernetes().wake_pods() => StepKind::Network,
                 Ev::Supervisor { .. } | Ev::Pods => continue,
                 Ev::Syn { conn } => {
@@ -201,8 +202,9 @@ impl World {
     pub(crate) fn deliver_notices(&mut self) {
         let mut turn = None;
         while let Some(Mail { host, owner, notice, cause }) = self.hosts.net.mail.pop_front() {
-            if turn.is_some_and(|node| node != host) {
-                self.run_turn(turn.take().unwrap_or_default());
+            let host = NodeId(host);
+            if let Some(node) = turn.take_if(|node| *node != host) {
+                self.run_turn(node);
             }
             self.hosts.s.trace.cause = cause;
             if let Notice::Data(bytes) = &notice
@@ -249,7 +251,7 @@ impl World {
     }
 
     /// Passes an event to a client, and then what the client reports to the observers and the operator's shell.
-    pub(crate) fn client_event(&mut self, client: u32, event: ClientEvent) {
+    pub(crate) fn client_event(&mut self, client: ClientId, event: ClientEvent) {
         self.clients.dispatch(&mut self.hosts, client, event);
         self.read_signs(client);
         if self.pods.has_pods()
@@ -261,11 +263,11 @@ impl World {
 
     /// Takes in the signs that a client has left in its turn.
     #[inline]
-    pub(crate) fn read_signs(&mut self, client: u32) {
-        if self.clients.all.get(client as usize).is_some_and(|client| !client.link.signs.is_empty()) {
-            let link = &mut self.clients.all[client as usize].link;
+    pub(crate) fn read_signs(&mut self, client: ClientId) {
+        if self.clients.get(client).is_some_and(|client| !client.link.signs.is_empty()) {
+            let link = &mut self.clients.all[client].link;
             let (caller, signs) = (link.caller, std::mem::take(&mut link.signs));
-            self.watch.take_signs(&self.hosts, &self.clients, caller, signs);
+            self.watch.take_signs(&self.hosts, &self.clients, caller.0, signs);
         }
     }
 
@@ -277,7 +279,7 @@ impl World {
     }
 
     /// Ends a terminal's line in the shell.
-    pub(crate) fn end_shell_line(&mut self, client: u32, status: i32) {
+    pub(crate) fn end_shell_line(&mut self, client: ClientId, status: i32) {
         self.clients.set_shell_status(&self.hosts, client, status);
         // A terminal ignores this event, and then takes its next line.
         self.client_event(client, ClientEvent::Disconnect);
@@ -308,28 +310,28 @@ impl World {
     fn is_stale(&self, at_us: u64, ev: Ev) -> bool {
         match ev {
             Ev::Wake { node } => {
-                let process = &self.hosts.procs[node as usize];
+                let process = &self.hosts.procs[node];
                 process.wake_at_us != Some(at_us)
                     || process.life != Life::Running
                     || process.busy(at_us)
                     || process.due_us().is_none_or(|due| due > at_us)
             }
             Ev::Free { node } => {
-                let process = &self.hosts.procs[node as usize];
+                let process = &self.hosts.procs[node];
                 process.free_at_us != Some(at_us)
                     || process.life != Life::Running
                     || process.busy_until_us > at_us
             }
-            Ev::Writeback { node } => self.hosts.procs[node as usize].disk.writeback_at_us != Some(at_us),
-            Ev::Client { client, generation } => !self.clients.all[client as usize].link.timer_is(generation),
+            Ev::Writeback { node } => self.hosts.procs[node].disk.writeback_at_us != Some(at_us),
+            Ev::Client { client, generation } => !self.clients.all[client].link.timer_is(generation),
             Ev::FaultOver { fault } => self.hosts.faults.get(fault).is_none(),
             Ev::Restart { node } => {
-                let process = &self.hosts.procs[node as usize];
+                let process = &self.hosts.procs[node];
                 process.restart.as_ref().is_none_or(|restart| {
                     process.life.has_process() && restart.kill_at_us.is_none_or(|kill| kill > at_us)
                 })
             }
-            Ev::Supervisor { node } => self.hosts.procs[node as usize].supervision.timer_us != Some(at_us),
+            Ev::Supervisor { node } => self.hosts.procs[node].supervision.timer_us != Some(at_us),
             Ev::Pods => self.pods.timer_us() != Some(at_us),
             _ => false,
         }

@@ -7,6 +7,7 @@ use crate::sim::model::fault::effect::{
     Aspect, Begun, DiskTrouble, Effect, Ending, LinkEffect, ProcessTrouble,
 };
 use crate::sim::model::fault::{FaultKind, Scope, Shape};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::processes::faults::{self, Active};
 use crate::sim::processes::tape::TapeKind;
@@ -22,7 +23,7 @@ impl World {
             match effect {
                 Effect::TakesDown(how) => self.with_node(&node, |w, i| {
                     // Who takes it down now has the last word.
-                    w.hosts.procs[i as usize].restart = None;
+                    w.hosts.procs[i].restart = None;
                     match how {
                         Ending::Kill => w.end_process(i, Life::Killed),
                         Ending::Terminate => w.terminate(i, false),
@@ -30,7 +31,7 @@ impl World {
                     }
                 }),
                 Effect::SetsClock { by_us } => self.with_node(&node, |w, i| {
-                    w.hosts.procs[i as usize].clock.jump(since_us, by_us);
+                    w.hosts.procs[i].clock.jump(since_us, by_us);
                 }),
                 // What lasts is made of the list.
                 Effect::Process(_)
@@ -61,7 +62,7 @@ impl World {
     pub(crate) fn fault_over(&mut self, number: u32) -> bool {
         let Some(active) = self.hosts.faults.get(number) else { return false };
         let fault = active.fault.clone();
-        let about = fault.node().and_then(|node| self.node_index(&node));
+        let about = fault.node().and_then(|node| self.hosts.node_index(&node));
         let now = self.hosts.s.now_us;
         self.hosts.s.trace.fold(Tag::Action, now, u64::from(number), 1);
         let over = || TraceKind::FaultOver { number, fault: Box::new(fault.clone().into()) };
@@ -80,15 +81,15 @@ impl World {
     fn undo(&mut self, over: &[Active]) {
         let now = self.hosts.s.now_us;
         // Several of the faults may be about one node, and the first of them gives it power.
-        let nodes = over.iter().filter_map(|active| self.node_index(&active.fault.node()?));
-        let stay_down: Vec<u32> =
+        let nodes = over.iter().filter_map(|active| self.hosts.node_index(&active.fault.node()?));
+        let stay_down: Vec<NodeId> =
             nodes.filter(|&index| supervisor::stays_down_after_boot(&self.hosts, index)).collect();
         for active in over {
             let Some(node) = active.fault.node() else { continue };
             for effect in active.fault.effects() {
                 match effect {
                     Effect::SetsClock { by_us } => self.with_node(&node, |w, i| {
-                        w.hosts.procs[i as usize].clock.jump(now, by_us.saturating_neg());
+                        w.hosts.procs[i].clock.jump(now, by_us.saturating_neg());
                     }),
                     Effect::TakesDown(_) => {
                         if !self.hosts.faults.iter().any(|f| f.takes_down(&node)) {
@@ -130,15 +131,15 @@ impl World {
     }
 
     /// The pauses of a node are over.
-    pub(crate) fn resume_manually(&mut self, index: u32) {
-        let name = self.hosts.procs[index as usize].name.clone();
+    pub(crate) fn resume_manually(&mut self, index: NodeId) {
+        let name = self.hosts.procs[index].name.clone();
         self.end_faults(|f| f.stops(&name));
     }
 
     /// Faults that were to happen so often and have are over.
-    pub(crate) fn end_spent_faults(&mut self, index: u32) {
+    pub(crate) fn end_spent_faults(&mut self, index: NodeId) {
         let cause = self.hosts.s.trace.cause;
-        for fault in self.hosts.procs[index as usize].disk.spent_faults() {
+        for fault in self.hosts.procs[index].disk.spent_faults() {
             self.fault_over(fault);
         }
         self.hosts.s.trace.cause = cause;
@@ -155,8 +156,8 @@ impl World {
         }
     }
 
-    fn recompute_process(&mut self, index: u32) {
-        let process = &mut self.hosts.procs[index as usize];
+    fn recompute_process(&mut self, index: NodeId) {
+        let process = &mut self.hosts.procs[index];
         let mut trouble = ProcessTrouble::default();
         for active in self.hosts.faults.of_node(&process.name) {
             active.fault.add_to_process(&mut trouble);
@@ -164,7 +165,7 @@ impl World {
         process.cpu_slow_factor = trouble.slow_factor;
         match (&process.life, trouble.stopped) {
             (Life::Running, true) => {
-                self.hosts.net.hosts[index as usize].stopped = true;
+                self.hosts.net.hosts[index.0 as usize].stopped = true;
                 self.hosts.set_life(index, Life::Paused);
             }
             (Life::Paused, false) => self.resume(index),

@@ -30,7 +30,7 @@ pub struct Handover {
 }
 
 pub(crate) fn hand_over(hosts: &Hosts, name: &str, wall_us: u64) -> Result<Handover, String> {
-    let index = hosts.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
+    let index = hosts.node_index(name).ok_or_else(|| format!("There is no node {name}."))?.0 as usize;
     let process = &hosts.procs[index];
     process.must_hold_data()?;
     let conf = process.disk.read_file(CONF_PATH).unwrap_or_default();

@@ -12,6 +12,7 @@ use crate::sim::machines::net::Notice;
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::deployment::CONF_PATH;
 use crate::sim::model::fault::Unsynced;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::program::Ports;
 use crate::sim::processes::conf::{MarkChange, announce_newer_peers};
@@ -23,8 +24,8 @@ use crate::sim::processes::{faults, lookup, memory, startup};
 
 impl World {
     /// Starts the process of a node from the redis.conf on its disk. The host gets power if it has none.
-    pub(crate) fn start(&mut self, index: u32) {
-        if self.hosts.procs[index as usize].is_pod {
+    pub(crate) fn start(&mut self, index: NodeId) {
+        if self.hosts.procs[index].is_pod {
             return self.kubernetes().start_pod_process(index);
         }
         if let Some(conf) = startup::restored_conf(&self.hosts, index) {
@@ -34,13 +35,13 @@ impl World {
     }
 
     /// The same, of a node whose bus connections stand already.
-    pub(crate) fn start_with(&mut self, index: u32, standing: Option<Standing>) {
+    pub(crate) fn start_with(&mut self, index: NodeId, standing: Option<Standing>) {
+        debug_assert!(!self.hosts.procs[index].life.has_process(), "a host runs one process at a time");
         let now = self.hosts.s.now_us;
-        let seed =
-            self.hosts.procs[index as usize].next_seed.take().unwrap_or_else(|| self.hosts.s.rng.next_u64());
-        self.hosts.net.set_power(&mut self.hosts.s, index, true);
+        let seed = self.hosts.procs[index].next_seed.take().unwrap_or_else(|| self.hosts.s.rng.next_u64());
+        self.hosts.net.set_power(&mut self.hosts.s, index.0, true);
         self.hosts.next_pid += 1;
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         // A CONFIG REWRITE that was in progress during an upgrade has written the old mark.
         process.keep_marks(MarkChange::Incidental);
         if !process.started_as.contains(&process.version()) {
@@ -66,7 +67,7 @@ impl World {
             costs,
             standing,
             net: &self.hosts.net,
-            host: index,
+            host: index.0,
         };
         let life = match checked.and_then(|()| process.kind.start(launch)) {
             Ok(program) => {
@@ -75,7 +76,7 @@ impl World {
             }
             Err(reason) => {
                 if was_connected {
-                    self.hosts.net.process_ended(&mut self.hosts.s, index, false);
+                    self.hosts.net.process_ended(&mut self.hosts.s, index.0, false);
                 }
                 Life::Refused { reason }
             }
@@ -86,14 +87,14 @@ impl World {
         if self.sizes.has_declared_size() {
             self.sizes.on_start(&mut self.hosts, index, self.actions.is_empty());
         }
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         let mut listening = Vec::new();
         if let (Life::Running, Some(Ports { client: port, bus })) = (&life, ports) {
             (process.port, process.bus_port) = (port, bus);
             listening
                 .extend([(port, Listener::Client), (bus, Listener::Bus)].into_iter().filter(|l| l.0 != 0));
         }
-        let host = &mut self.hosts.net.hosts[index as usize];
+        let host = &mut self.hosts.net.hosts[index.0 as usize];
         if !listening.is_empty() {
             host.own_ports = listening.iter().map(|&(port, _)| port).collect();
         }
@@ -114,15 +115,15 @@ impl World {
     }
 
     /// Starts a process by hand: what took it down is over.
-    pub(crate) fn start_manually(&mut self, index: u32) {
+    pub(crate) fn start_manually(&mut self, index: NodeId) {
         faults::forget_downtime(&mut self.hosts, index);
-        self.hosts.procs[index as usize].restart = None;
+        self.hosts.procs[index].restart = None;
         self.start(index);
     }
 
     /// Starts a process that is not there; one that is on its way down is started when it has ended.
-    pub(super) fn bring_up(&mut self, index: u32) {
-        let process = &mut self.hosts.procs[index as usize];
+    pub(super) fn bring_up(&mut self, index: NodeId) {
+        let process = &mut self.hosts.procs[index];
         if process.life.has_process() {
             process.restart = Some(Restart::default());
         } else {
@@ -132,48 +133,48 @@ impl World {
     }
 
     /// A stopped process goes on and finds everything that has happened.
-    pub(crate) fn resume(&mut self, index: u32) {
+    pub(crate) fn resume(&mut self, index: NodeId) {
         self.hosts.set_life(index, Life::Running);
-        self.hosts.net.resume_host(&mut self.hosts.s, index);
+        self.hosts.net.resume_host(&mut self.hosts.s, index.0);
         self.deliver_notices();
         self.hosts.schedule_turn_end(index);
         self.hosts.set_timer(index);
     }
 
     /// Sends SIGTERM to a process. If it has a supervisor, SIGKILL follows after the stop timeout.
-    pub(crate) fn terminate(&mut self, index: u32, is_unhealthy: bool) {
+    pub(crate) fn terminate(&mut self, index: NodeId, is_unhealthy: bool) {
         supervisor::begin_stop(&mut self.hosts, index, is_unhealthy);
         self.feed(index, Input::Terminate { signal: "SIGTERM" });
         self.run_turn(index);
     }
 
     /// A process is over: the kernel, if there is one left, closes its connections.
-    pub(crate) fn end_process(&mut self, index: u32, life: Life) {
+    pub(crate) fn end_process(&mut self, index: NodeId, life: Life) {
         self.record_end(index);
         let power_lost = life == Life::PowerLost;
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         process.program = None;
         process.ended_by = process.supervision.ending(&life, self.hosts.s.now_us);
         process.clear_work();
         if !power_lost {
             process.disk.process_ended(self.hosts.s.now_us);
         }
-        self.hosts.net.process_ended(&mut self.hosts.s, index, power_lost);
+        self.hosts.net.process_ended(&mut self.hosts.s, index.0, power_lost);
         self.hosts.set_life(index, life);
         let record = self.hosts.s.trace.last_id();
         if self.watch.on() {
             self.watch.on_end(&self.hosts, index);
         }
         supervisor::on_exit(&mut self.hosts, index, record);
-        if self.hosts.procs[index as usize].is_pod {
+        if self.hosts.procs[index].is_pod {
             self.kubernetes().pod_process_ended(index);
         }
         self.process_gone(index);
     }
 
     /// A process has ended, in whatever way: what was about the process itself is over.
-    pub(crate) fn process_gone(&mut self, index: u32) {
-        let process = &mut self.hosts.procs[index as usize];
+    pub(crate) fn process_gone(&mut self, index: NodeId) {
+        let process = &mut self.hosts.procs[index];
         let name = process.name.clone();
         if process.life == Life::PowerLost {
             process.restart = None;
@@ -184,9 +185,9 @@ impl World {
     }
 
     /// The host of a node loses power; `front` is a file whose bytes up to a place the device still got.
-    pub(crate) fn lose_power(&mut self, index: u32, unsynced: Unsynced, front: Option<(&str, u64)>) {
+    pub(crate) fn lose_power(&mut self, index: NodeId, unsynced: Unsynced, front: Option<(&str, u64)>) {
         self.end_process(index, Life::PowerLost);
-        self.hosts.net.set_power(&mut self.hosts.s, index, false);
+        self.hosts.net.set_power(&mut self.hosts.s, index.0, false);
         // A part that the device still got tears the file as well.
         let how = End::Power(if front.is_some() { Unsynced::Prefix } else { unsynced });
         self.change_disk(index, how, |disk, rng| {
@@ -198,10 +199,10 @@ impl World {
     }
 
     /// A supervisor restarts a node.
-    pub(crate) fn begin_restart(&mut self, index: u32, change: ConfChange, empty_disk: bool) {
+    pub(crate) fn begin_restart(&mut self, index: NodeId, change: ConfChange, empty_disk: bool) {
         let ConfChange { file: conf, version, machine } = change;
         if let Some(conf) = &conf {
-            self.hosts.procs[index as usize].replace_arguments(conf);
+            self.hosts.procs[index].replace_arguments(conf);
         }
         faults::forget_downtime(&mut self.hosts, index);
         // As with a package manager, the upgrade stays even if the restart is interrupted.
@@ -212,11 +213,11 @@ impl World {
         if let Some(machine) = machine {
             self.set_machine(index, machine);
         }
-        let running = self.hosts.procs[index as usize].life.has_process();
+        let running = self.hosts.procs[index].life.has_process();
         // A declared supervisor has its own stop timeout.
         let kill_at_us = (running && supervisor::supervisor_of(&self.hosts, index).is_none())
             .then(|| self.hosts.s.now_us + STOP_TIMEOUT_US);
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         let hides_old_process = version.is_some()
             || process.is_pod
             || process.machine != Default::default()
@@ -233,9 +234,9 @@ impl World {
     }
 
     /// The supervisor looks at a node that is to be restarted. False if there is nothing to do.
-    pub(crate) fn continue_restart(&mut self, index: u32) -> bool {
+    pub(crate) fn continue_restart(&mut self, index: NodeId) -> bool {
         let now = self.hosts.s.now_us;
-        let process = &self.hosts.procs[index as usize];
+        let process = &self.hosts.procs[index];
         let Some(restart) = &process.restart else { return false };
         if process.life.has_process() {
             let late = restart.kill_at_us.is_some_and(|at| at <= now);
@@ -248,8 +249,8 @@ impl World {
         true
     }
 
-    fn restart_now(&mut self, index: u32) {
-        let Some(restart) = self.hosts.procs[index as usize].restart.take() else { return };
+    fn restart_now(&mut self, index: NodeId) {
+        let Some(restart) = self.hosts.procs[index].restart.take() else { return };
         if restart.empty_disk {
             self.wipe_disk(index);
         }
@@ -260,8 +261,8 @@ impl World {
     }
 
     /// Handles a supervisor's timer. Returns false if it was moved.
-    pub(crate) fn wake_supervisor(&mut self, index: u32) -> bool {
-        let (now_us, state) = (self.hosts.s.now_us, &mut self.hosts.procs[index as usize].supervision);
+    pub(crate) fn wake_supervisor(&mut self, index: NodeId) -> bool {
+        let (now_us, state) = (self.hosts.s.now_us, &mut self.hosts.procs[index].supervision);
         if state.timer_us.take_if(|at_us| *at_us == now_us).is_none() {
             return false;
         }
@@ -271,14 +272,14 @@ impl World {
     }
 
     /// Passes a notice about its connection to a health check.
-    pub(crate) fn health_check_event(&mut self, index: u32, notice: &Notice) {
+    pub(crate) fn health_check_event(&mut self, index: NodeId, notice: &Notice) {
         if let Some(outcome) = check_outcome(&mut self.hosts, index, notice) {
             let order = end_check(&mut self.hosts, index, outcome);
             self.execute_order(index, order);
         }
     }
 
-    fn execute_order(&mut self, index: u32, order: Option<Order>) {
+    fn execute_order(&mut self, index: NodeId, order: Option<Order>) {
         match order {
             Some(Order::Start) => self.start_manually(index),
             Some(Order::Terminate) => self.terminate(index, true),

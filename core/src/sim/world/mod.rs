@@ -27,6 +27,7 @@ use crate::sim::clients::client::Clients;
 use crate::sim::compat::action::ActionRecord;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::trace::TraceRecord;
+use crate::sim::model::ids::NodeId;
 use crate::sim::observers::obstacle::Explainer;
 use crate::sim::observers::watch::Watch;
 use crate::sim::platforms::kubernetes::{Kubernetes, Pods};
@@ -147,9 +148,9 @@ impl World {
         if let Some(formed) = &running {
             world.hosts.net.stand(&formed.hosts());
         }
-        for node in 0..world.hosts.procs.len() {
+        for node in world.hosts.ids() {
             if !world.hosts.procs[node].is_pod {
-                world.start_with(node as u32, running.as_ref().and_then(|formed| formed.standing(node)));
+                world.start_with(node, running.as_ref().and_then(|formed| formed.standing(node.0 as usize)));
             }
         }
         if let Some(formation) = setup.formation.as_ref().filter(|_| !has_pods) {

@@ -5,6 +5,7 @@ use crate::persist::crc64::crc64;
 use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::model::deployment::{CONF_LEN_MAX, CONF_PATH, NODES_MAX, is_shared};
 use crate::sim::model::fault::Scope;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::machine::{Machine, MachineChange};
 use crate::sim::model::op::NewNode;
@@ -43,7 +44,7 @@ impl World {
     /// Why it cannot be added, and what to do.
     pub fn plan_node(&self, new: &NewNode) -> Result<NodeSetup, String> {
         let name = &new.name;
-        let before = self.node_index(name).filter(|&node| self.is_removed(node));
+        let before = self.hosts.node_index(name).filter(|&node| self.hosts.is_removed(node));
         if before.is_none()
             && (self.hosts.net.resolve(name).is_some() || ["*", "cluster", "each"].contains(&&**name))
         {
@@ -56,7 +57,7 @@ impl World {
         let model = model_of(&self.hosts, new)?;
         let conf = conf_of_new(&self.hosts, new, model);
         let kind = ProgramKind::of_conf(&conf);
-        if before.is_some_and(|before| self.hosts.procs[before as usize].kind != kind) {
+        if before.is_some_and(|before| self.hosts.procs[before].kind != kind) {
             return Err(format!("`{name}` was another kind of program; choose another name"));
         }
         let port = crate::sim::compat::marks::check_before_start(&conf)
@@ -91,17 +92,17 @@ impl World {
         let users =
             model_of(&self.hosts, new).ok().flatten().and_then(|model| acl_file_of(&self.hosts, model));
         self.free_for_new(&node, port);
-        let index = match self.node_index(&node.name) {
+        let index = match self.hosts.node_index(&node.name) {
             Some(index) => self.take_place(index, &node, port),
             None => self.append(&node),
         };
         let zone = new.zone.as_deref().and_then(|zone| zones::zone_label(&self.hosts, zone));
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         (process.port, process.zone) = (port, zone);
         // Its id follows from this. Typed lines have that id, and lessons and runs on generated data play them at other instants.
         let which = format!("{} {} {}", self.hosts.setup.seed, node.name, process.starts);
         process.next_seed = Some(crc64(which.as_bytes()));
-        self.hosts.net.hosts[index as usize].own_ports = vec![port];
+        self.hosts.net.hosts[index.0 as usize].own_ports = vec![port];
         self.change_disk(index, End::Conf, |disk, _| {
             disk.preload(CONF_PATH, node.conf.as_bytes());
             users.iter().for_each(|(path, bytes)| disk.preload(path, bytes));
@@ -109,7 +110,7 @@ impl World {
         lookup::recompute_dns(&mut self.hosts);
         self.clients.update_terminals(&(node.ip, port), true);
         if new.unstarted {
-            self.hosts.net.set_power(&mut self.hosts.s, index, true);
+            self.hosts.net.set_power(&mut self.hosts.s, index.0, true);
             self.hosts.set_life(index, Life::Exited { code: 0 });
         } else {
             self.start(index);
@@ -118,29 +119,29 @@ impl World {
 
     /// Takes an address from the removed nodes that have it. Until then, whoever sends to it gets no answer.
     fn free_for_new(&mut self, node: &NodeSetup, port: u16) {
-        for index in 0..self.hosts.procs.len() {
+        for index in self.hosts.ids() {
             let process = &mut self.hosts.procs[index];
             if process.removed && process.ip == node.ip && (process.port == port || !is_shared(&node.ip)) {
                 let port = process.port;
-                self.move_host(index as u32, (NO_ADDRESS.to_owned(), port));
+                self.move_host(index, (NO_ADDRESS.to_owned(), port));
             }
         }
     }
 
     /// A new node gets the number of the removed one whose name it has.
-    fn take_place(&mut self, index: u32, node: &NodeSetup, port: u16) -> u32 {
+    fn take_place(&mut self, index: NodeId, node: &NodeSetup, port: u16) -> NodeId {
         self.move_host(index, (node.ip.clone(), port));
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         (process.removed, process.last_id, process.installed) = (false, None, None);
         (process.machine, process.memory) = (Machine::default(), Default::default());
         process.source = crate::sim::processes::startup::Source::of(&node.conf);
-        self.watch.ledger.iter_mut().for_each(|ledger| ledger.replace_node(index));
-        Rc::make_mut(&mut self.hosts.setup).nodes[index as usize] = node.clone();
+        self.watch.ledger.iter_mut().for_each(|ledger| ledger.replace_node(index.0));
+        Rc::make_mut(&mut self.hosts.setup).nodes[index.0 as usize] = node.clone();
         index
     }
 
     /// A new node gets the number after the last one.
-    fn append(&mut self, node: &NodeSetup) -> u32 {
+    fn append(&mut self, node: &NodeSetup) -> NodeId {
         let index = self.hosts.procs.len() as u32;
         self.hosts.net.insert_host(index, node.name.clone(), node.ip.clone());
         self.clients.all.iter_mut().for_each(|client| client.link.host += 1);
@@ -151,20 +152,21 @@ impl World {
         process.disk.record_changes(self.records_durable_changes());
         self.watch.add_node(&process);
         self.hosts.procs.push(process);
+        debug_assert_eq!(self.hosts.name_of_host(index), node.name, "a node has the number of its host");
         Rc::make_mut(&mut self.hosts.setup).nodes.push(node.clone());
-        index
+        NodeId(index)
     }
 
     /// Takes a node's machine away, with its disk. Nobody tells the others.
-    pub(crate) fn remove_node(&mut self, index: u32) {
-        let name = self.hosts.procs[index as usize].name.clone();
+    pub(crate) fn remove_node(&mut self, index: NodeId) {
+        let name = self.hosts.procs[index].name.clone();
         faults::forget_downtime(&mut self.hosts, index);
-        if self.hosts.procs[index as usize].life != Life::PowerLost {
+        if self.hosts.procs[index].life != Life::PowerLost {
             self.lose_power(index, Default::default(), None);
         }
         self.heal(&Scope::Node { node: name });
         self.change_disk(index, End::Removed, |disk, _| disk.wipe());
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         (process.removed, process.zone, process.restart) = (true, None, None);
         let address = (process.ip.clone(), process.port);
         self.clients.update_terminals(&address, false);
@@ -172,16 +174,16 @@ impl World {
     }
 
     /// Gives a node's host another address. Nobody answers at the old one, and its name leads to the new one.
-    pub(crate) fn readdress(&mut self, index: u32, ip: String) {
-        self.move_host(index, (ip, self.hosts.procs[index as usize].port));
+    pub(crate) fn readdress(&mut self, index: NodeId, ip: String) {
+        self.move_host(index, (ip, self.hosts.procs[index].port));
         update_resolvers(&mut self.hosts);
     }
 
     /// Moves a node's host to the address of `new`. Its terminals follow, also to the port, because people open them by its name.
     /// Other clients have to find it.
-    pub(crate) fn move_host(&mut self, index: u32, new: (String, u16)) {
-        self.hosts.net.readdress(index, &new.0);
-        let process = &mut self.hosts.procs[index as usize];
+    pub(crate) fn move_host(&mut self, index: NodeId, new: (String, u16)) {
+        self.hosts.net.readdress(index.0, &new.0);
+        let process = &mut self.hosts.procs[index];
         let old = (std::mem::replace(&mut process.ip, new.0.clone()), process.port);
         self.clients.move_terminals(&old, &new);
     }
@@ -194,8 +196,8 @@ impl World {
     }
 
     /// Gives a node another machine, and writes its comments.
-    pub(crate) fn set_machine(&mut self, index: u32, machine: Machine) {
-        let process = &mut self.hosts.procs[index as usize];
+    pub(crate) fn set_machine(&mut self, index: NodeId, machine: Machine) {
+        let process = &mut self.hosts.procs[index];
         let before = std::mem::replace(&mut process.machine, machine);
         process.keep_marks(MarkChange::Incidental);
         self.hosts.collect_changes(index);
@@ -203,9 +205,9 @@ impl World {
     }
 
     /// Called after anything that may have changed a node's machine during a run: a line, a written configuration, `add-node`.
-    pub(crate) fn machine_changed(&mut self, index: u32, before: &Machine) {
+    pub(crate) fn machine_changed(&mut self, index: NodeId, before: &Machine) {
         supervisor::on_change(&mut self.hosts, index, before.supervisor);
-        if self.hosts.procs[index as usize].machine.host != before.host {
+        if self.hosts.procs[index].machine.host != before.host {
             memory::update_kernel(&mut self.hosts, index, false);
         }
         if let Some(master) = self.sizes.on_change(&mut self.hosts, index, before.size) {

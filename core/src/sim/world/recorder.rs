@@ -3,7 +3,8 @@
 //! What a program remembers beside a world depends on when it looked, and is wrong after a travel in time. A [`Recorder`] is called at
 //! fixed steps of the run and is part of every checkpoint, so what it has at a step is the same however the world got there.
 
-use crate::sim::world::World;
+use super::World;
+use crate::sim::model::ids::NodeId;
 use std::any::Any;
 use std::rc::Rc;
 
@@ -87,10 +88,10 @@ impl World {
     }
 
     /// The process of a node is about to end.
-    pub(crate) fn record_end(&mut self, node: u32) {
+    pub(crate) fn record_end(&mut self, node: NodeId) {
         let Some(mut recording) = self.recording.take() else { return };
         if let Some(recorder) = recording.own() {
-            recorder.process_ends(self, node);
+            recorder.process_ends(self, node.0);
         }
         self.recording = Some(recording);
     }

@@ -4,6 +4,7 @@ use super::World;
 use crate::sim::clients::client::Clients;
 use crate::sim::machines::disk::Disk;
 use crate::sim::model::deployment::Formation;
+use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::life::Life;
 use crate::sim::model::machine::Machine;
 use crate::sim::model::op::NewNode;
@@ -41,35 +42,35 @@ impl Runtime for World {
         self.plan_node(new).map(|_| self.add_node(new))
     }
 
-    fn remove_node(&mut self, node: u32) {
+    fn remove_node(&mut self, node: NodeId) {
         self.remove_node(node);
     }
 
-    fn readdress(&mut self, node: u32, ip: String) {
+    fn readdress(&mut self, node: NodeId, ip: String) {
         self.readdress(node, ip);
     }
 
-    fn set_machine(&mut self, node: u32, machine: Machine) {
+    fn set_machine(&mut self, node: NodeId, machine: Machine) {
         self.set_machine(node, machine);
     }
 
-    fn change_disk(&mut self, node: u32, how: End, change: &dyn Fn(&mut Disk)) {
+    fn change_disk(&mut self, node: NodeId, how: End, change: &dyn Fn(&mut Disk)) {
         self.change_disk(node, how, |disk, _| change(disk));
     }
 
-    fn start(&mut self, node: u32) {
+    fn start(&mut self, node: NodeId) {
         self.start_with(node, None);
     }
 
-    fn terminate(&mut self, node: u32) {
+    fn terminate(&mut self, node: NodeId) {
         self.terminate(node, false);
     }
 
-    fn kill(&mut self, node: u32) {
+    fn kill(&mut self, node: NodeId) {
         self.end_process(node, Life::Killed);
     }
 
-    fn add_plain_client(&mut self, name: String) -> u32 {
+    fn add_plain_client(&mut self, name: String) -> ClientId {
         self.clients.add_plain_client(&mut self.hosts, name)
     }
 
@@ -77,7 +78,7 @@ impl Runtime for World {
         self.begin_formation(formation);
     }
 
-    fn end_shell_line(&mut self, terminal: u32, status: i32) {
+    fn end_shell_line(&mut self, terminal: ClientId, status: i32) {
         self.end_shell_line(terminal, status);
     }
 }

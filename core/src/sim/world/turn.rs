@@ -13,6 +13,7 @@ use crate::sim::machines::disk;
 use crate::sim::machines::net::Owner;
 use crate::sim::machines::queue::Ev;
 use crate::sim::machines::trace::{Tag, TraceKind};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::processes::memory::{self, Victim};
 use crate::sim::processes::process::PENDING_LEN_MAX;
@@ -26,9 +27,9 @@ const READ_LEN_MAX: usize = 16 << 10;
 
 impl World {
     /// Hands an input to a node, or keeps it while the process is stopped, at work or waiting for its disk.
-    pub(crate) fn feed(&mut self, index: u32, input: Input) {
+    pub(crate) fn feed(&mut self, index: NodeId, input: Input) {
         let now_us = self.hosts.s.now_us;
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         if let Input::Closed { conn, .. } = &input {
             process.unwanted.remove(conn);
         }
@@ -51,15 +52,15 @@ impl World {
         }
     }
 
-    fn pass_input(&mut self, index: u32, input: Input) {
-        let process = &mut self.hosts.procs[index as usize];
+    fn pass_input(&mut self, index: NodeId, input: Input) {
+        let process = &mut self.hosts.procs[index];
         let now = process.clock.now(self.hosts.s.now_us);
         let speed =
             CpuSpeed { slow_factor: process.cpu_slow_factor, clock_rate_ppm: process.clock.rate_ppm() };
         if let Some(Running::Sentinel(_)) = process.program {
             self.watch.on_sentinel_input(&self.hosts, index, now.wall_ms(), &input);
         }
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         if let Some(program) = process.program.as_deref_mut() {
             program.set_cpu_speed(speed);
             program.handle(now, input);
@@ -69,15 +70,15 @@ impl World {
         }
     }
 
-    fn queue_input(&mut self, index: u32, input: Input) {
+    fn queue_input(&mut self, index: NodeId, input: Input) {
         let is_large =
             matches!(&input, Input::Received { bytes, .. } if self.sizes.has_declared_writes(bytes));
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         if let Input::Received { conn, bytes } = &input {
             process.pending_len += bytes.len();
             if (is_large || process.pending_len > PENDING_LEN_MAX) && !process.unread.contains(conn) {
                 process.unread.push(*conn);
-                if let Some((reference, side)) = self.hosts.net.lookup(index, *conn) {
+                if let Some((reference, side)) = self.hosts.net.lookup(index.0, *conn) {
                     self.hosts.net.set_reading(&mut self.hosts.s, reference, side, false);
                 }
             }
@@ -86,9 +87,9 @@ impl World {
     }
 
     /// The end of a turn: its outputs are carried out, and what came meanwhile makes the next one.
-    pub(crate) fn end_turn(&mut self, index: u32) -> bool {
+    pub(crate) fn end_turn(&mut self, index: NodeId) -> bool {
         let now_us = self.hosts.s.now_us;
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         if process.free_at_us != Some(now_us) {
             return false;
         }
@@ -108,8 +109,8 @@ impl World {
     }
 
     /// Begins a turn with what has waited. While the node waits for its disk, only that may tell it something.
-    fn take_pending(&mut self, index: u32) {
-        let process = &mut self.hosts.procs[index as usize];
+    fn take_pending(&mut self, index: NodeId) {
+        let process = &mut self.hosts.procs[index];
         if process.life != Life::Running || process.blocked_on.is_some() || process.lookup.is_some() {
             return;
         }
@@ -119,7 +120,7 @@ impl World {
         let mut still: VecDeque<(Input, u64)> = VecDeque::new();
         let mut stalled = process.stalled();
         for (input, cause) in std::mem::take(&mut process.pending) {
-            let mut waits = stalled && !self.hosts.procs[index as usize].waits_for(&input);
+            let mut waits = stalled && !self.hosts.procs[index].waits_for(&input);
             if let (Some(read), Input::Received { conn, .. } | Input::Closed { conn, .. }) =
                 (&mut read, &input)
             {
@@ -130,7 +131,7 @@ impl World {
             }
             if waits {
                 if let Input::Received { bytes, .. } = &input {
-                    self.hosts.procs[index as usize].pending_len += bytes.len();
+                    self.hosts.procs[index].pending_len += bytes.len();
                 }
                 still.push_back((input, cause));
                 continue;
@@ -139,14 +140,14 @@ impl World {
             self.pass_input(index, input);
             // Whoever begins to wait for the disk here is told nothing more, not even once the disk has answered: what came before
             // comes first.
-            stalled |= self.hosts.procs[index as usize].stalled();
+            stalled |= self.hosts.procs[index].stalled();
         }
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         process.pending = still;
         if process.pending.is_empty() {
             for conn in std::mem::take(&mut process.unread) {
-                if !self.hosts.procs[index as usize].unwanted.contains_key(&conn)
-                    && let Some((reference, side)) = self.hosts.net.lookup(index, conn)
+                if !self.hosts.procs[index].unwanted.contains_key(&conn)
+                    && let Some((reference, side)) = self.hosts.net.lookup(index.0, conn)
                 {
                     self.hosts.net.set_reading(&mut self.hosts.s, reference, side, true);
                 }
@@ -156,8 +157,8 @@ impl World {
     }
 
     /// Takes a node's outputs until there are none, and carries them out once the time of the turn has passed.
-    pub(crate) fn run_turn(&mut self, index: u32) {
-        let process = &mut self.hosts.procs[index as usize];
+    pub(crate) fn run_turn(&mut self, index: NodeId) {
+        let process = &mut self.hosts.procs[index];
         if process.life != Life::Running {
             return;
         }
@@ -167,28 +168,29 @@ impl World {
         if self.sizes.has_declared_size() {
             self.sizes.after_turn(&mut self.hosts, index);
         }
-        let Some(mut program) = self.hosts.procs[index as usize].program.take() else { return };
+        let Some(mut program) = self.hosts.procs[index].program.take() else { return };
         let cause = self.hosts.s.trace.cause;
         let outputs = self.take_outputs(index, &mut program);
         self.hosts.s.trace.cause = cause;
         let took_us = program.take_cpu_us();
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         process.program = Some(program);
         if took_us == 0 {
             self.execute_outputs(index, outputs);
         } else {
             process.busy_until_us = self.hosts.s.now_us + took_us;
             if !outputs.is_empty() {
+                debug_assert!(process.held.is_empty(), "a process has one turn at a time");
                 (process.held, process.held_cause) = (outputs, cause);
                 self.hosts.schedule_turn_end(index);
             }
             self.hosts.set_timer(index);
         }
-        let process = &self.hosts.procs[index as usize];
+        let process = &self.hosts.procs[index];
         if process.life == Life::Running && !process.pending.is_empty() && !process.stalled() {
             self.hosts.schedule_turn_end(index);
         }
-        if let Some(host) = self.hosts.procs[index as usize].machine.host {
+        if let Some(host) = self.hosts.procs[index].machine.host {
             match memory::check_memory(&mut self.hosts, index, host) {
                 Some(Victim::Child) => self.run_turn(index),
                 Some(Victim::Server { code }) => self.end_process(index, Life::Exited { code }),
@@ -198,8 +200,8 @@ impl World {
     }
 
     /// What a turn asks its host to do. Log lines and events are passed on at once, unless a lookup hangs before them.
-    fn take_outputs(&mut self, index: u32, program: &mut Running) -> Vec<Output> {
-        let process = &mut self.hosts.procs[index as usize];
+    fn take_outputs(&mut self, index: NodeId, program: &mut Running) -> Vec<Output> {
+        let process = &mut self.hosts.procs[index];
         let now = process.clock.now(self.hosts.s.now_us);
         let mut causes = std::mem::take(&mut process.turn_causes).into_iter().peekable();
         let (mut outputs, mut taken) = (Vec::new(), 0);
@@ -247,20 +249,20 @@ impl World {
         outputs
     }
 
-    fn execute_outputs(&mut self, index: u32, outputs: Vec<Output>) {
+    fn execute_outputs(&mut self, index: NodeId, outputs: Vec<Output>) {
         let mut outputs = outputs.into_iter();
         while let Some(output) = outputs.next() {
             if let Some(name) = hanging_lookup(&output) {
                 if !lookup::block_in_lookup(&mut self.hosts, index, name.to_owned()) {
                     continue;
                 }
-                let process = &mut self.hosts.procs[index as usize];
+                let process = &mut self.hosts.procs[index];
                 (process.held, process.held_cause) = (outputs.collect(), self.hosts.s.trace.cause);
                 return;
             }
             match output {
                 Output::Send { conn, bytes } => {
-                    if let Some((reference, side)) = self.hosts.net.lookup(index, conn) {
+                    if let Some((reference, side)) = self.hosts.net.lookup(index.0, conn) {
                         if self.watch.on() {
                             self.watch.on_send(&self.hosts, index, reference, side, &bytes);
                         }
@@ -274,29 +276,30 @@ impl World {
                     }
                 }
                 Output::Connect { conn, host, port } => {
-                    self.hosts.net.connect(&mut self.hosts.s, index, Owner::Node(conn), &host, port);
+                    self.hosts.net.connect(&mut self.hosts.s, index.0, Owner::Node(conn), &host, port);
                 }
                 Output::Close { conn, flush } => {
-                    self.hosts.procs[index as usize].unwanted.remove(&conn);
-                    if let Some((reference, side)) = self.hosts.net.lookup(index, conn) {
+                    self.hosts.procs[index].unwanted.remove(&conn);
+                    if let Some((reference, side)) = self.hosts.net.lookup(index.0, conn) {
                         self.hosts.net.close(&mut self.hosts.s, reference, side, flush);
                     }
                 }
                 Output::Reading { conn, wanted } => {
-                    let process = &mut self.hosts.procs[index as usize];
+                    let process = &mut self.hosts.procs[index];
                     let unread = process.unread.contains(&conn);
                     if wanted {
                         process.unwanted.remove(&conn);
                     } else {
                         process.unwanted.insert(conn, ());
                     }
-                    if let Some((reference, side)) = self.hosts.net.lookup(index, conn).filter(|_| !unread) {
+                    if let Some((reference, side)) = self.hosts.net.lookup(index.0, conn).filter(|_| !unread)
+                    {
                         self.hosts.net.set_reading(&mut self.hosts.s, reference, side, wanted);
                     }
                 }
                 Output::Disk { op, request } => {
                     self.submit_disk(index, op, request);
-                    let process = &mut self.hosts.procs[index as usize];
+                    let process = &mut self.hosts.procs[index];
                     if process.blocked_on.is_some() {
                         (process.held, process.held_cause) = (outputs.collect(), self.hosts.s.trace.cause);
                         return;
@@ -311,21 +314,21 @@ impl World {
         self.hosts.set_timer(index);
     }
 
-    fn submit_disk(&mut self, index: u32, op: OpId, request: DiskRequest) {
+    fn submit_disk(&mut self, index: NodeId, op: OpId, request: DiskRequest) {
         let now = self.hosts.s.now_us;
         let name = disk::op_name(&request);
         let bytes = disk::op_bytes(&request);
         let (path, to) = disk::op_paths(&request);
-        self.hosts.s.trace.fold(Tag::Disk, now, u64::from(index), op.0);
+        self.hosts.s.trace.fold(Tag::Disk, now, u64::from(index.0), op.0);
         self.hosts.s.trace.fold_bytes(name.as_bytes());
         self.hosts.s.trace.fold_bytes(path.as_bytes());
         if let Some(to) = to {
             self.hosts.s.trace.fold_bytes(to.as_bytes());
         }
         self.hosts.s.trace.fold_bytes(bytes);
-        let asked = || TraceKind::Disk { node: index, op: name, path: path.to_string(), len: bytes.len() };
+        let asked = || TraceKind::Disk { node: index.0, op: name, path: path.to_string(), len: bytes.len() };
         let record = self.hosts.s.trace.note_traffic(now, self.hosts.s.trace.cause, asked);
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         // A node has one such write at a time, so only an fsync can be ahead of it.
         let is_aof_write = matches!(request, DiskRequest::Append { .. }) && process.is_blocking_write(op);
         let aof = is_aof_write.then(|| path.clone());
@@ -342,9 +345,9 @@ impl World {
         blocked::block_if_write_hangs(&mut self.hosts, index, number);
     }
 
-    pub(super) fn disk_done(&mut self, index: u32, op: u32) {
+    pub(super) fn disk_done(&mut self, index: NodeId, op: u32) {
         let now = self.hosts.s.now_us;
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         let Some(done) = process.disk.complete(op) else {
             // The disk may have stalled since the write began.
             return blocked::block_if_write_hangs(&mut self.hosts, index, op);
@@ -362,16 +365,16 @@ impl World {
         self.hosts.s.trace.fold(
             Tag::DiskDone,
             now,
-            u64::from(index),
+            u64::from(index.0),
             done.id.0 << 1 | u64::from(error.is_some()),
         );
         let (name, path) = (done.op, done.path);
         self.hosts.s.trace.cause = self.hosts.s.trace.note_traffic(now, done.record, || {
-            TraceKind::DiskDone { node: index, op: name, path: path.to_string(), error }
+            TraceKind::DiskDone { node: index.0, op: name, path: path.to_string(), error }
         });
         self.hosts.collect_changes(index);
         self.end_spent_faults(index);
-        let process = &self.hosts.procs[index as usize];
+        let process = &self.hosts.procs[index];
         if done.process == process.starts && process.life.has_process() {
             let result = Input::Disk { op: done.id, result: done.result };
             if process.blocked_on == Some(done.id) {
@@ -382,22 +385,22 @@ impl World {
         }
     }
 
-    pub(super) fn write_back(&mut self, index: u32) -> bool {
+    pub(super) fn write_back(&mut self, index: NodeId) -> bool {
         let now = self.hosts.s.now_us;
-        if self.hosts.procs[index as usize].disk.writeback_at_us != Some(now) {
+        if self.hosts.procs[index].disk.writeback_at_us != Some(now) {
             return false;
         }
         self.sync_disk(index);
-        if let Some(at) = self.hosts.procs[index as usize].disk.plan_writeback(now) {
+        if let Some(at) = self.hosts.procs[index].disk.plan_writeback(now) {
             self.hosts.s.at(at, Ev::Writeback { node: index });
         }
-        self.hosts.s.trace.fold(Tag::Writeback, now, u64::from(index), 0);
+        self.hosts.s.trace.fold(Tag::Writeback, now, u64::from(index.0), 0);
         true
     }
 
-    pub(crate) fn wake(&mut self, index: u32) -> bool {
+    pub(crate) fn wake(&mut self, index: NodeId) -> bool {
         let now_us = self.hosts.s.now_us;
-        let process = &mut self.hosts.procs[index as usize];
+        let process = &mut self.hosts.procs[index];
         if process.wake_at_us != Some(now_us) {
             return false;
         }
@@ -416,7 +419,7 @@ impl World {
             return false;
         }
         self.pass_input(index, Input::Wake);
-        self.hosts.s.trace.fold(Tag::Wake, now_us, u64::from(index), 0);
+        self.hosts.s.trace.fold(Tag::Wake, now_us, u64::from(index.0), 0);
         self.run_turn(index);
         true
     }

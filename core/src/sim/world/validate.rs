@@ -7,6 +7,7 @@ use crate::sim::model::deployment::{CONF_PATH, NODES_MAX, is_shared};
 use crate::sim::model::fault::limits::{FLIPS_MAX, LASTING_US_MAX};
 use crate::sim::model::fault::{ANY_HOST, FAULTS_MAX, FaultKind, LATENCY_US_MAX, Scope, Shape};
 use crate::sim::model::files::check_path;
+use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::life::Life;
 use crate::sim::model::machine::Machine;
 use crate::sim::model::op::{LINE_LEN_MAX, Op, Target};
@@ -28,7 +29,7 @@ impl World {
     ///
     /// # Errors
     /// What is wrong and what to do, in a sentence.
-    pub(crate) fn validate(&self, op: &Op) -> Result<Option<u32>, String> {
+    pub(crate) fn validate(&self, op: &Op) -> Result<Option<NodeId>, String> {
         if self.for_each_in_zones(op)?.is_some() {
             return Ok(None);
         }
@@ -66,7 +67,7 @@ impl World {
                 return check_fault(&self.hosts, fault);
             }
             Op::EndFault { fault } => match self.hosts.faults.get(*fault) {
-                Some(active) => active.fault.node().and_then(|node| self.node_index(&node)),
+                Some(active) => active.fault.node().and_then(|node| self.hosts.node_index(&node)),
                 None => {
                     let numbers: Vec<String> =
                         self.hosts.faults.iter().map(|f| f.number.to_string()).collect();
@@ -98,7 +99,7 @@ impl World {
             }
             Op::Resume { node } => {
                 let index = self.hosts.node_named(node)?;
-                if self.hosts.procs[index as usize].life != Life::Paused {
+                if self.hosts.procs[index].life != Life::Paused {
                     return Err(format!("{node} is not paused; there is nothing to resume"));
                 }
                 Some(index)
@@ -116,7 +117,7 @@ impl World {
             Op::SyncDisk { node } => Some(self.hosts.node_named(node)?),
             Op::CopyFile { node, path, to, .. } => {
                 let index = self.hosts.node_named(node)?;
-                if self.hosts.procs[index as usize].disk.read_file(path).is_none() {
+                if self.hosts.procs[index].disk.read_file(path).is_none() {
                     return Err(format!("{node} has no file {path}"));
                 }
                 Some(self.hosts.node_named(to)?)
@@ -126,7 +127,7 @@ impl World {
                 if *count > FLIPS_MAX {
                     return Err(format!("at most {FLIPS_MAX} bits can flip at once"));
                 }
-                let disk = &self.hosts.procs[index as usize].disk;
+                let disk = &self.hosts.procs[index].disk;
                 disk.flippable(path.as_deref(), *offset, *bit).map_err(|why| format!("{node}: {why}"))?;
                 Some(index)
             }
@@ -169,18 +170,18 @@ impl World {
                 None
             }
             Op::TypeLine { terminal, line } => {
-                self.clients.terminal_numbered(*terminal)?;
+                self.clients.terminal_numbered(ClientId(*terminal))?;
                 if line.len() > LINE_LEN_MAX {
                     return Err(format!("a line can have at most {LINE_LEN_MAX} bytes"));
                 }
                 None
             }
             Op::Interrupt { terminal } => {
-                self.clients.terminal_numbered(*terminal)?;
+                self.clients.terminal_numbered(ClientId(*terminal))?;
                 None
             }
             Op::Connect { client, node } => {
-                self.clients.client_numbered(*client)?;
+                self.clients.client_numbered(ClientId(*client))?;
                 Some(self.hosts.node_named(node)?)
             }
             Op::StartWorkload { name, workload } => {
@@ -189,7 +190,7 @@ impl World {
             }
             Op::MoveSlots { slots, to, .. } => {
                 self.clients.plan_slot_move(&self.hosts, slots, to)?;
-                self.node_index(to)
+                self.hosts.node_index(to)
             }
             Op::Blackout { nodes, for_us } => {
                 power_losses(&self.hosts, nodes, *for_us)
@@ -208,7 +209,7 @@ impl World {
             }
             Op::StopApp { name } => self.clients.running_app(&self.hosts, name).map(|_| None)?,
             Op::Send { client, .. } | Op::Disconnect { client } => {
-                self.clients.client_numbered(*client)?;
+                self.clients.client_numbered(ClientId(*client))?;
                 None
             }
         };
@@ -263,8 +264,8 @@ impl World {
     }
 
     /// Whether a node's host can have this address.
-    pub(crate) fn check_address(&self, index: u32, ip: &str) -> Result<(), String> {
-        let process = &self.hosts.procs[index as usize];
+    pub(crate) fn check_address(&self, index: NodeId, ip: &str) -> Result<(), String> {
+        let process = &self.hosts.procs[index];
         if !ip
             .parse::<core::net::IpAddr>()
             .is_ok_and(|parsed| !parsed.is_unspecified() && parsed.to_string() == ip)
@@ -281,7 +282,7 @@ impl World {
         let may_share = |host: u32| {
             is_allowed && self.hosts.procs.get(host as usize).is_some_and(|other| other.port != process.port)
         };
-        match self.hosts.net.reach(ip, process.port).filter(|&host| host != index && !may_share(host)) {
+        match self.hosts.net.reach(ip, process.port).filter(|&host| host != index.0 && !may_share(host)) {
             Some(host) => Err(format!(
                 "{} has the address {ip}; choose another",
                 self.hosts.net.hosts[host as usize].name
@@ -291,7 +292,7 @@ impl World {
     }
 
     /// Whether the world can do without a node.
-    pub(crate) fn check_removal(&self, name: &str) -> Result<u32, String> {
+    pub(crate) fn check_removal(&self, name: &str) -> Result<NodeId, String> {
         let index = self.hosts.node_named(name)?;
         let mut setup = self.setup_now();
         setup.keep_nodes(|other| other != name);
@@ -304,9 +305,9 @@ impl World {
     }
 
     /// Whether a node has a file or a folder that can be deleted.
-    pub(crate) fn check_deletion(&self, name: &str, path: &str) -> Result<u32, String> {
+    pub(crate) fn check_deletion(&self, name: &str, path: &str) -> Result<NodeId, String> {
         let index = self.hosts.node_named(name)?;
-        let paths = self.hosts.procs[index as usize].disk.paths_at(path);
+        let paths = self.hosts.procs[index].disk.paths_at(path);
         if paths.is_empty() {
             return Err(format!("{name} has no file {path}"));
         }

@@ -3,6 +3,7 @@
 use super::recording::{Recorded, check_of};
 use super::{App, TURN_LEN, next_key};
 use crate::sim::clients::client::Clients;
+use crate::sim::model::ids::ClientId;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::chunks::Chunks;
 use std::cell::RefCell;
@@ -47,7 +48,7 @@ impl Turn<'_> {
 /// Something that an app has yet to hear.
 #[derive(Clone)]
 pub(super) struct Input {
-    pub client: u32,
+    pub client: ClientId,
     socket: Option<u32>,
     pub line: Rc<str>,
 }
@@ -80,12 +81,12 @@ impl Apps {
         !self.inputs.is_empty()
     }
 
-    pub(super) fn post(&mut self, client: u32, socket: Option<u32>, line: String) {
+    pub(super) fn post(&mut self, client: ClientId, socket: Option<u32>, line: String) {
         self.inputs.push_back(Input { client, socket, line: line.into() });
     }
 
     /// Drops what an app has yet to hear: of one socket, or everything.
-    pub(super) fn forget_inputs(&mut self, client: u32, socket: Option<u32>) {
+    pub(super) fn forget_inputs(&mut self, client: ClientId, socket: Option<u32>) {
         self.inputs.retain(|input| input.client != client || socket.is_some() && input.socket != socket);
     }
 
@@ -121,7 +122,7 @@ impl Clients {
             return false;
         }
         let turn = Turn {
-            name: &hosts.net.hosts[self.all[input.client as usize].link.host as usize].name,
+            name: &hosts.net.hosts[self.all[input.client].link.host as usize].name,
             code: &app.code,
             input: &input.line,
             key,

@@ -17,6 +17,7 @@ use super::protocol::Effect;
 use crate::sim::clients::client::{Client, Clients, Kind};
 use crate::sim::clients::signs::Sign;
 use crate::sim::model::fault::Link;
+use crate::sim::model::ids::ClientId;
 use crate::sim::processes::hosts::Hosts;
 
 /// The bytes that make a plain client an application.
@@ -30,8 +31,8 @@ impl Client {
 
 impl Clients {
     /// Returns true if a `send` is for an application, or declares one. Other bytes are for a server.
-    pub fn is_for_application(&mut self, client: u32, bytes: &[u8]) -> bool {
-        let Some(Client { link, kind: Kind::Plain(plain) }) = self.all.get_mut(client as usize) else {
+    pub fn is_for_application(&mut self, client: ClientId, bytes: &[u8]) -> bool {
+        let Some(Client { link, kind: Kind::Plain(plain) }) = self.get_mut(client) else {
             return false;
         };
         plain.is_application |= link.conn.is_none() && bytes == DECLARATION;
@@ -40,7 +41,7 @@ impl Clients {
 
     /// Executes a line of an application. Returns true if it has a new connection, so the network's rules must be recomputed.
     #[inline(never)]
-    pub fn take_application_line(&mut self, hosts: &mut Hosts, application: u32, line: &str) -> bool {
+    pub fn take_application_line(&mut self, hosts: &mut Hosts, application: ClientId, line: &str) -> bool {
         if let Some(rest) = line.strip_prefix("owns ") {
             let number = rest.trim_end_matches(" traced");
             let member = number.parse().ok().and_then(|number: usize| self.all.get_mut(number));
@@ -64,7 +65,7 @@ impl Clients {
     }
 
     /// Returns true if an application has had a connection whose commands are not matched to calls.
-    pub fn has_untraced_connection(&self, application: u32) -> bool {
+    pub fn has_untraced_connection(&self, application: ClientId) -> bool {
         let links = self.all.iter().map(|client| &client.link);
         links
             .filter(|link| link.client != application)
@@ -77,7 +78,7 @@ impl Clients {
     }
 
     /// Returns the client number of the application on a host.
-    pub fn application_on(&self, hosts: &Hosts, host: u32) -> Option<u32> {
+    pub fn application_on(&self, hosts: &Hosts, host: u32) -> Option<ClientId> {
         // Nodes come first among the hosts, and most faults are theirs.
         let clients = if (host as usize) < hosts.procs.len() { &[][..] } else { &self.all };
         let found = clients.iter().find(|client| client.link.host == host && client.is_application());
@@ -95,7 +96,7 @@ impl Clients {
     pub fn owning_host(&self, hosts: &Hosts, host: u32) -> u32 {
         let clients = if (host as usize) < hosts.procs.len() { &[][..] } else { &self.all };
         let client = clients.iter().find(|client| client.link.host == host);
-        client.map_or(host, |client| self.all[client.link.caller as usize].link.host)
+        client.map_or(host, |client| self.all[client.link.caller].link.host)
     }
 
     /// Returns a link once for each connection of an application that it names.

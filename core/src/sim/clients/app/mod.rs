@@ -25,6 +25,7 @@ use crate::sim::machines::queue::ConnRef;
 use crate::sim::machines::trace::TraceHash;
 use crate::sim::model::deployment::NAME_LEN_MAX;
 use crate::sim::model::fault::ANY_HOST;
+use crate::sim::model::ids::ClientId;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::chunks::Chunks;
 use recording::Recorded;
@@ -129,35 +130,35 @@ impl App {
 }
 
 impl Clients {
-    fn app(&self, client: u32) -> Option<&App> {
-        match &self.all.get(client as usize)?.kind {
+    fn app(&self, client: ClientId) -> Option<&App> {
+        match &self.get(client)?.kind {
             Kind::App(app) => Some(app),
             _ => None,
         }
     }
 
-    fn app_mut(&mut self, client: u32) -> Option<&mut App> {
-        match &mut self.all.get_mut(client as usize)?.kind {
+    fn app_mut(&mut self, client: ClientId) -> Option<&mut App> {
+        match &mut self.get_mut(client)?.kind {
             Kind::App(app) => Some(Rc::make_mut(app)),
             _ => None,
         }
     }
 
-    pub fn app_number(&self, hosts: &Hosts, name: &str) -> Option<u32> {
+    pub fn app_number(&self, hosts: &Hosts, name: &str) -> Option<ClientId> {
         let host = hosts.net.resolve(name)?;
         let is = |client: &Client| client.link.host == host && matches!(client.kind, Kind::App(_));
-        self.all.iter().position(is).map(|at| at as u32)
+        self.all.iter().position(is).map(|at| ClientId(at as u32))
     }
 
     pub fn apps(&self, hosts: &Hosts) -> Vec<AppView> {
-        (0..self.all.len() as u32).filter_map(|client| self.app_view(hosts, client)).collect()
+        self.ids().filter_map(|client| self.app_view(hosts, client)).collect()
     }
 
-    pub fn app_view(&self, hosts: &Hosts, client: u32) -> Option<AppView> {
+    pub fn app_view(&self, hosts: &Hosts, client: ClientId) -> Option<AppView> {
         let app = self.app(client)?;
         Some(AppView {
-            name: hosts.net.hosts[self.all[client as usize].link.host as usize].name.clone(),
-            client,
+            name: hosts.net.hosts[self.all[client].link.host as usize].name.clone(),
+            client: client.0,
             code: app.code.clone(),
             started_us: app.started_us,
             state: app.state.clone(),
@@ -203,15 +204,15 @@ impl Clients {
         Ok(())
     }
 
-    pub fn running_app(&self, hosts: &Hosts, name: &str) -> Result<u32, String> {
-        let runs = |client: &u32| {
+    pub fn running_app(&self, hosts: &Hosts, name: &str) -> Result<ClientId, String> {
+        let runs = |client: &ClientId| {
             self.app(*client).is_some_and(|app| matches!(app.state, AppState::Running | AppState::Silent))
         };
         self.app_number(hosts, name).filter(runs).ok_or_else(|| format!("no code named `{name}` is running"))
     }
 
     /// Starts code in place of what runs on that host. `action` is its place in the list of actions.
-    pub fn begin_app(&mut self, hosts: &mut Hosts, action: usize, name: String, code: &str) -> u32 {
+    pub fn begin_app(&mut self, hosts: &mut Hosts, action: usize, name: String, code: &str) -> ClientId {
         let key = first_key(action, code);
         let app = Kind::App(Rc::new(App {
             code: code.into(),
@@ -230,7 +231,7 @@ impl Clients {
         let client = match self.app_number(hosts, &name) {
             Some(client) => {
                 self.end_app(hosts, client, AppState::Stopped);
-                if let Kind::App(before) = std::mem::replace(&mut self.all[client as usize].kind, app) {
+                if let Kind::App(before) = std::mem::replace(&mut self.all[client].kind, app) {
                     self.apps.replaced.push(Rc::new((before.action, before.answers.clone())));
                 }
                 client
@@ -239,14 +240,14 @@ impl Clients {
         };
         self.report(client, Sign::Anew);
         // Not from the world's generator, so that other code at the same instant gets the same numbers.
-        let seed = Rng::new(hosts.setup.seed ^ hosts.s.now_us ^ u64::from(client) << 48).next_u64();
+        let seed = Rng::new(hosts.setup.seed ^ hosts.s.now_us ^ u64::from(client.0) << 48).next_u64();
         let line = protocol::start(hosts, seed);
         self.apps.post(client, None, line);
         client
     }
 
     /// An app's process is over: its connections close, and it hears nothing more.
-    pub fn end_app(&mut self, hosts: &mut Hosts, client: u32, state: AppState) {
+    pub fn end_app(&mut self, hosts: &mut Hosts, client: ClientId, state: AppState) {
         let Some(app) = self.app_mut(client) else { return };
         app.was_silent |= state == AppState::Silent;
         app.state = state;

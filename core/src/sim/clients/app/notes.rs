@@ -2,6 +2,7 @@
 
 use crate::sim::clients::client::Clients;
 use crate::sim::clients::signs::Sign;
+use crate::sim::model::ids::ClientId;
 use crate::sim::processes::hosts::Hosts;
 
 /// A call as the code sees it, whatever the client library does in between.
@@ -33,12 +34,12 @@ pub enum CallNote {
 }
 
 impl Clients {
-    pub(super) fn report(&mut self, client: u32, sign: Sign) {
-        self.all[client as usize].link.signs.push(sign);
+    pub(super) fn report(&mut self, client: ClientId, sign: Sign) {
+        self.all[client].link.signs.push(sign);
     }
 
     /// An app says something about a call.
-    pub fn app_call(&mut self, hosts: &Hosts, client: u32, note: CallNote) {
+    pub fn app_call(&mut self, hosts: &Hosts, client: ClientId, note: CallNote) {
         let sign = match note {
             CallNote::Began { id, line, args } => Sign::Began { id, line, args, at_us: hosts.s.now_us },
             CallNote::Ended { id, result } => Sign::Ended { id, result },

@@ -60,7 +60,7 @@ impl Clients {
     /// What each app has answered, with the place of its start in the list of actions. Nothing if that is too much for a scenario.
     pub fn recordings(&self) -> Vec<(usize, String)> {
         let replaced = self.apps.replaced.iter().map(|replaced| (replaced.0, &replaced.1));
-        let present = (0..self.all.len() as u32).filter_map(|client| self.app(client));
+        let present = self.ids().filter_map(|client| self.app(client));
         let all = replaced.chain(present.map(|app| (app.action, &app.answers)));
         let (mut recordings, mut len, mut lines) = (Vec::new(), 0, 0);
         for (op, turns) in all {

@@ -10,6 +10,7 @@ use crate::sim::clients::terminal::loopback;
 use crate::sim::machines::net::{Notice, Owner};
 use crate::sim::machines::queue::ConnRef;
 use crate::sim::model::deployment::is_loopback;
+use crate::sim::model::ids::ClientId;
 use crate::sim::processes::hosts::Hosts;
 use std::net::IpAddr;
 
@@ -22,12 +23,12 @@ fn failed(text: String) -> AppState {
 
 impl Clients {
     /// An app's timer is due.
-    pub fn app_timer(&mut self, hosts: &Hosts, client: u32) {
+    pub fn app_timer(&mut self, hosts: &Hosts, client: ClientId) {
         self.apps.post(client, None, protocol::timer(hosts.s.now_us));
     }
 
     /// The network tells an app something about one of its sockets.
-    pub fn app_event(&mut self, hosts: &Hosts, client: u32, socket: u32, notice: &Notice) {
+    pub fn app_event(&mut self, hosts: &Hosts, client: ClientId, socket: u32, notice: &Notice) {
         let Some(&Socket { conn, is_by_name }) = self.app(client).and_then(|app| app.sockets.get(&socket))
         else {
             return;
@@ -35,19 +36,19 @@ impl Clients {
         if let (Notice::Closed(_), Some(app)) = (notice, self.app_mut(client)) {
             app.sockets.remove(&socket);
         }
-        self.all[client as usize].link.signs.extend(Sign::of(conn, notice));
+        self.all[client].link.signs.extend(Sign::of(conn, notice));
         if let Some(line) = protocol::heard(hosts.s.now_us, socket, is_by_name, notice) {
             self.apps.post(client, Some(socket), line);
         }
     }
 
     /// Returns the connection of a socket.
-    pub fn app_connection(&self, client: u32, socket: u32) -> Option<ConnRef> {
+    pub fn app_connection(&self, client: ClientId, socket: u32) -> Option<ConnRef> {
         Some(self.app(client)?.sockets.get(&socket)?.conn)
     }
 
     /// The turn that is due. Gives whose it was.
-    pub fn app_turn(&mut self, hosts: &mut Hosts) -> Option<u32> {
+    pub fn app_turn(&mut self, hosts: &mut Hosts) -> Option<ClientId> {
         let input = self.apps.inputs.pop_front()?;
         let (client, app) = (input.client, self.app(input.client)?);
         let key = next_key(app.key, &input.line);
@@ -82,7 +83,7 @@ impl Clients {
     }
 
     /// Carries out a line of an answer. Gives the app's last state if it ends with that.
-    fn execute_effect(&mut self, hosts: &mut Hosts, client: u32, line: &str) -> Option<AppState> {
+    fn execute_effect(&mut self, hosts: &mut Hosts, client: ClientId, line: &str) -> Option<AppState> {
         let Some(effect) = Effect::parse(line) else {
             return Some(failed(
                 "The scenario's recording of this code is corrupt. Run the code again.".into(),
@@ -128,7 +129,7 @@ impl Clients {
     fn connect_app(
         &mut self,
         hosts: &mut Hosts,
-        client: u32,
+        client: ClientId,
         socket: u32,
         host: &str,
         port: u16,
@@ -142,7 +143,7 @@ impl Clients {
         // Only a loopback address is looked up among the nodes.
         let nodes = hosts.present().filter(|_| is_loopback(host));
         let nodes: Vec<_> = nodes.map(|(_, process)| (process.ip.clone(), process.port)).collect();
-        let from = self.all[client as usize].link.host;
+        let from = self.all[client].link.host;
         let mut to = loopback::machine(host, port, None, &nodes).to_owned();
         if is_loopback(&to) && hosts.net.resolve(&to).is_none() {
             // Of several nodes with this port it means the first, as REDIS_URL does. If none has it, the app's own machine refuses.
@@ -159,7 +160,7 @@ impl Clients {
         None
     }
 
-    fn close_app_socket(&mut self, hosts: &mut Hosts, client: u32, socket: u32) {
+    fn close_app_socket(&mut self, hosts: &mut Hosts, client: ClientId, socket: u32) {
         self.apps.forget_inputs(client, Some(socket));
         if let Some(Socket { conn, .. }) = self.app_mut(client).and_then(|app| app.sockets.remove(&socket)) {
             hosts.net.close(&mut hosts.s, conn, 0, true);

@@ -10,6 +10,7 @@ pub(crate) use mover::Mover;
 
 use crate::sim::clients::client::{Clients, Kind};
 use crate::sim::clients::terminal::TermLine;
+use crate::sim::model::ids::ClientId;
 use crate::sim::model::op::Login;
 use crate::sim::processes::hosts::Hosts;
 
@@ -52,8 +53,8 @@ impl Clients {
     }
 
     /// The client that moves slots, with its number. The first move makes it.
-    pub(crate) fn mover(&self) -> Option<(u32, &Mover)> {
-        (0..).zip(&*self.all).find_map(|(number, client)| match &client.kind {
+    pub(crate) fn mover(&self) -> Option<(ClientId, &Mover)> {
+        self.ids().zip(&*self.all).find_map(|(number, client)| match &client.kind {
             Kind::Mover(mover) => Some((number, &**mover)),
             _ => None,
         })
@@ -66,7 +67,7 @@ impl Clients {
         slots: &[(u16, u16)],
         to: &str,
         login: Option<Login>,
-    ) -> Option<u32> {
+    ) -> Option<ClientId> {
         let mut plan = self.plan_slot_move(hosts, slots, to).ok()?;
         if let Some(Login { user, password }) = login {
             for master in &mut plan.masters {
@@ -77,7 +78,7 @@ impl Clients {
         let client = match self.mover() {
             Some((client, before)) => {
                 mover.transcript = before.transcript.clone();
-                self.all[client as usize].kind = Kind::Mover(mover);
+                self.all[client].kind = Kind::Mover(mover);
                 client
             }
             None => self.add_client(hosts, HOST.to_owned(), Kind::Mover(mover)),

@@ -3,6 +3,7 @@
 use super::HOST;
 use crate::sim::clients::client::Clients;
 use crate::sim::clients::cluster_cli::{Master, Move};
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use crate::store::slot::SLOTS;
 
@@ -66,8 +67,8 @@ impl Clients {
         if moves.is_empty() {
             return Err(format!("{to} already owns all of these slots."));
         }
-        for node in 0..hosts.procs.len() as u32 {
-            if masters.iter().all(|master| master.node != node) {
+        for node in hosts.ids() {
+            if masters.iter().all(|master| master.node != node.0) {
                 masters.extend(master_for_move(hosts, node));
             }
         }
@@ -91,7 +92,7 @@ impl Clients {
 
 /// Refuses a slot with keys in a database that the target lacks. MIGRATE would fail, and leave copies in the target's other databases.
 fn check_databases(hosts: &Hosts, slot: u16, source: &Master, target: &Master) -> Result<(), String> {
-    let databases = hosts.node_at(source.node).map_or(&[][..], |node| node.databases());
+    let databases = hosts.node_at(NodeId(source.node)).map_or(&[][..], |node| node.databases());
     match (target.databases..source.databases).find(|&db| databases[db].slot_len(slot) > 0) {
         Some(db) => Err(format!(
             "Slot {slot} has keys in database {db}, which {} does not have. Give it the same `cluster-databases` as {}.",
@@ -101,8 +102,8 @@ fn check_databases(hosts: &Hosts, slot: u16, source: &Master, target: &Master) -
     }
 }
 
-fn master_for_move(hosts: &Hosts, node: u32) -> Result<Master, String> {
-    let process = &hosts.procs[node as usize];
+fn master_for_move(hosts: &Hosts, node: NodeId) -> Result<Master, String> {
+    let process = &hosts.procs[node];
     process.must_hold_data()?;
     let name = process.name.clone();
     let server = hosts.node_at(node).ok_or_else(|| format!("{name} is down. Start it first."))?;
@@ -114,7 +115,7 @@ fn master_for_move(hosts: &Hosts, node: u32) -> Result<Master, String> {
     let password = server.config().requirepass.as_deref().map(<[u8]>::to_vec);
     let id = cluster.myself().name.to_string();
     Ok(Master {
-        node,
+        node: node.0,
         name,
         id,
         ip: process.ip.clone(),

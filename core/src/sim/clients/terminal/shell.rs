@@ -2,6 +2,7 @@
 
 use super::{ANSWER_LEN_MAX, TermKind, Terminal};
 use crate::sim::clients::client::{Clients, Kind};
+use crate::sim::model::ids::ClientId;
 use crate::sim::processes::hosts::Hosts;
 
 /// The result of the last kubectl line in a terminal.
@@ -78,14 +79,14 @@ impl Terminal {
 
 impl Clients {
     /// Takes the line that a terminal has for the shell. An inner `None` interrupts the running line.
-    pub fn take_shell_order(&mut self, client: u32) -> Option<Option<String>> {
-        let Kind::Terminal(terminal) = &mut self.all[client as usize].kind else { return None };
+    pub fn take_shell_order(&mut self, client: ClientId) -> Option<Option<String>> {
+        let Kind::Terminal(terminal) = &mut self.all[client].kind else { return None };
         terminal.shell.as_mut()?.order.take()
     }
 
     /// A terminal's line has ended in the shell.
-    pub fn set_shell_status(&mut self, hosts: &Hosts, client: u32, status: i32) {
-        let Kind::Terminal(terminal) = &mut self.all[client as usize].kind else { return };
+    pub fn set_shell_status(&mut self, hosts: &Hosts, client: ClientId, status: i32) {
+        let Kind::Terminal(terminal) = &mut self.all[client].kind else { return };
         let Some(shell) = &mut terminal.shell else { return };
         (shell.is_running, shell.result.status) = (false, status);
         if let rest @ [_, ..] = std::mem::take(&mut shell.unfinished).as_bytes() {

@@ -4,6 +4,7 @@
 //! one of hundreds. What is kept for a node is two histograms that take turns: one is filled while the other still tells.
 
 use crate::sim::clients::client::{Clients, Kind};
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::histogram::Histogram;
 use std::rc::Rc;
@@ -53,9 +54,9 @@ impl Answers {
 }
 
 impl Clients {
-    pub fn answers(&self, hosts: &Hosts, node: u32) -> Histogram {
+    pub fn answers(&self, hosts: &Hosts, node: NodeId) -> Histogram {
         let mut sum = Histogram::default();
-        let Some(process) = hosts.procs.get(node as usize) else { return sum };
+        let Some(process) = hosts.process(node) else { return sum };
         for client in &*self.all {
             let Kind::Load(load) = &client.kind else { continue };
             let names = [Some(&process.ip), process.is_pod.then_some(&process.name)].into_iter().flatten();

@@ -70,7 +70,7 @@ impl Load {
         state.pending += 1;
         self.pending += 1;
         self.meter.begun += 1;
-        let id = WriteId { workload: io.link.client, client, number: state.number };
+        let id = WriteId { workload: io.link.client.0, client, number: state.number };
         let mut op = OpState {
             used: true,
             stamp: 0,

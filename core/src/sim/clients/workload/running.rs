@@ -11,6 +11,7 @@ use crate::sim::clients::client::{Client, Clients, Io, Kind};
 use crate::sim::compat::sentinels::MASTER_NAME;
 use crate::sim::machines::net::{LoadConn, Notice};
 use crate::sim::model::deployment::NAME_LEN_MAX;
+use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::program::ProgramKind;
 use crate::sim::model::workload::Workload;
 use crate::sim::processes::hosts::Hosts;
@@ -66,9 +67,9 @@ impl Clients {
         })
     }
 
-    pub fn workload_number(&self, name: &str) -> Option<u32> {
+    pub fn workload_number(&self, name: &str) -> Option<ClientId> {
         let is = |client: &Client| matches!(&client.kind, Kind::Load(load) if load.name() == name);
-        self.all.iter().position(is).map(|at| at as u32)
+        self.all.iter().position(is).map(|at| ClientId(at as u32))
     }
 
     pub fn check_workload(&self, hosts: &Hosts, name: &str, workload: &Workload) -> Result<(), String> {
@@ -92,17 +93,17 @@ impl Clients {
         Ok(())
     }
 
-    pub fn running_workload(&self, name: &str) -> Result<u32, String> {
+    pub fn running_workload(&self, name: &str) -> Result<ClientId, String> {
         let running = self.loads().any(|load| load.name() == name && load.running());
         self.workload_number(name)
             .filter(|_| running)
             .ok_or_else(|| format!("no workload named `{name}` is running"))
     }
 
-    pub fn begin_workload(&mut self, hosts: &mut Hosts, name: String, workload: Workload) -> u32 {
+    pub fn begin_workload(&mut self, hosts: &mut Hosts, name: String, workload: Workload) -> ClientId {
         let (seeds, discovery) = seeds_of(hosts, &workload);
-        let address = |&seed: &u32| {
-            let process = &hosts.procs[seed as usize];
+        let address = |&seed: &NodeId| {
+            let process = &hosts.procs[seed];
             // A pod's name stands for its Service, because its address changes.
             (if process.is_pod { &process.name } else { &process.ip }.clone(), process.port)
         };
@@ -113,7 +114,7 @@ impl Clients {
         let number = match self.workload_number(&name) {
             Some(number) => {
                 self.with_load(hosts, number, |before, io| load.succeed(before, io));
-                self.all[number as usize].kind = Kind::Load(Rc::new(load));
+                self.all[number].kind = Kind::Load(Rc::new(load));
                 number
             }
             None => self.add_client(hosts, name, Kind::Load(Rc::new(load))),
@@ -122,21 +123,21 @@ impl Clients {
         number
     }
 
-    pub fn end_workload(&mut self, hosts: &mut Hosts, name: &str) -> Option<u32> {
+    pub fn end_workload(&mut self, hosts: &mut Hosts, name: &str) -> Option<ClientId> {
         let client = self.workload_number(name)?;
         self.with_load(hosts, client, Load::stop);
         Some(client)
     }
 
-    fn with_load(&mut self, hosts: &mut Hosts, number: u32, then: impl FnOnce(&mut Load, &mut Io<'_>)) {
-        let Some(Client { link, kind: Kind::Load(load), .. }) = self.all.get_mut(number as usize) else {
+    fn with_load(&mut self, hosts: &mut Hosts, number: ClientId, then: impl FnOnce(&mut Load, &mut Io<'_>)) {
+        let Some(Client { link, kind: Kind::Load(load), .. }) = self.get_mut(number) else {
             return;
         };
         let mut io = Io { s: &mut hosts.s, net: &mut hosts.net, link };
         then(Rc::make_mut(load), &mut io);
     }
 
-    pub fn load_event(&mut self, hosts: &mut Hosts, client: u32, conn: LoadConn, notice: Notice) {
+    pub fn load_event(&mut self, hosts: &mut Hosts, client: ClientId, conn: LoadConn, notice: Notice) {
         self.with_load(hosts, client, |load, io| load.on_net(io, conn, notice));
     }
 
@@ -222,21 +223,21 @@ impl Clients {
 }
 
 /// The nodes that a workload's clients know at first, in order, and how they find their server from there.
-fn seeds_of(hosts: &Hosts, workload: &Workload) -> (Vec<u32>, Discovery) {
-    let name = |seed: u32| &hosts.procs[seed as usize].name;
-    let kind = |seed: &u32| hosts.procs[*seed as usize].kind;
-    let place = |seed: &u32| workload.seeds.iter().position(|named| named == name(*seed));
-    let mut seeds: Vec<u32> = (hosts.present().map(|(node, _)| node))
+fn seeds_of(hosts: &Hosts, workload: &Workload) -> (Vec<NodeId>, Discovery) {
+    let name = |seed: NodeId| &hosts.procs[seed].name;
+    let kind = |seed: &NodeId| hosts.procs[*seed].kind;
+    let place = |seed: &NodeId| workload.seeds.iter().position(|named| named == name(*seed));
+    let mut seeds: Vec<NodeId> = (hosts.present().map(|(node, _)| node))
         .filter(|seed| workload.seeds.is_empty() || place(seed).is_some())
         .collect();
     seeds.order_by_key(place);
-    let (sentinels, mut servers): (Vec<u32>, Vec<u32>) =
+    let (sentinels, mut servers): (Vec<NodeId>, Vec<NodeId>) =
         seeds.iter().partition(|seed| kind(seed) == ProgramKind::Sentinel);
     if workload.seeds.is_empty() {
         servers.retain(|seed| kind(seed).holds_data());
     }
-    let is_cluster = |&seed: &u32| {
-        Config::parse(&hosts.setup.nodes[seed as usize].conf).is_ok_and(|config| config.cluster_enabled)
+    let is_cluster = |&seed: &NodeId| {
+        Config::parse(&hosts.setup.nodes[seed.0 as usize].conf).is_ok_and(|config| config.cluster_enabled)
     };
     if hosts.sentinels().next().is_none() || servers.iter().any(is_cluster) {
         (servers, Discovery::Servers)
@@ -249,11 +250,12 @@ fn seeds_of(hosts: &Hosts, workload: &Workload) -> (Vec<u32>, Discovery) {
 }
 
 /// What an application's configuration says of these Sentinels: the name of their first master, and their passwords.
-fn known_sentinels(hosts: &Hosts, sentinels: &[u32]) -> Sentinels {
-    let conf = |node: u32| hosts.setup.nodes[node as usize].conf.as_str();
-    let name = |&node: &u32| monitored(conf(node)).or_else(|| Some(hosts.sentinel_belief(node, None)?.name));
-    let known = |&node: &u32| KnownSentinel {
-        node,
+fn known_sentinels(hosts: &Hosts, sentinels: &[NodeId]) -> Sentinels {
+    let conf = |node: NodeId| hosts.setup.nodes[node.0 as usize].conf.as_str();
+    let name =
+        |&node: &NodeId| monitored(conf(node)).or_else(|| Some(hosts.sentinel_belief(node, None)?.name));
+    let known = |&node: &NodeId| KnownSentinel {
+        node: node.0,
         password: Config::parse_sentinel(conf(node)).ok().and_then(|config| config.requirepass),
     };
     Sentinels {

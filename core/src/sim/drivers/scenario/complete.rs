@@ -24,7 +24,7 @@ impl Names {
     /// The names of a world.
     pub fn of(world: &World) -> Names {
         let host = |c: &crate::sim::clients::client::Client| {
-            (c.link.client, world.hosts.net.hosts[c.link.host as usize].name.clone())
+            (c.link.client.0, world.hosts.net.hosts[c.link.host as usize].name.clone())
         };
         Names {
             nodes: world.hosts.present().map(|(_, p)| p.name.clone()).collect(),

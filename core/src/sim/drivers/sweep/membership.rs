@@ -8,6 +8,7 @@ use super::{Case, Deed};
 use crate::node::Node;
 use crate::rng::Rng;
 use crate::sim::compat::sentinels::MASTER_NAME;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::op::{NewNode, Op, Target};
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::named_masters;
@@ -146,7 +147,7 @@ pub(super) fn is_careful(world: &World, action: &Op) -> bool {
 fn is_spare(world: &World, node: u32) -> bool {
     let is_forming = world.formation().is_some_and(|formation| formation.done_at_us.is_none());
     let others_run =
-        world.hosts.present().all(|(other, process)| other == node || process.life.has_process());
+        world.hosts.present().all(|(other, process)| other == NodeId(node) || process.life.has_process());
     let id = world.hosts.procs[node as usize].cluster_id();
     let needs_it = |(other, server): (u32, Option<&Node>)| {
         let Some(server) = server else { return false };
@@ -173,7 +174,7 @@ fn is_spare(world: &World, node: u32) -> bool {
 pub(super) fn invite_new_nodes(world: &mut World) {
     let knows_slots =
         |node: u32| Some(world.node_at(node)?.cluster()?.slots().assigned() == u32::from(SLOTS));
-    let Some((_, member)) = world.hosts.present().find(|(node, _)| knows_slots(*node) == Some(true)) else {
+    let Some((_, member)) = world.hosts.present().find(|(node, _)| knows_slots(node.0) == Some(true)) else {
         return;
     };
     let line = format!("CLUSTER MEET {} {}", member.ip, member.port);
@@ -186,7 +187,7 @@ pub(super) fn invite_new_nodes(world: &mut World) {
     let outside = world
         .hosts
         .present()
-        .filter(|(node, process)| knows_slots(*node) == Some(false) && is_added(&process.name));
+        .filter(|(node, process)| knows_slots(node.0) == Some(false) && is_added(&process.name));
     for name in outside.map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {
         if let Ok(terminal) = world.terminal(Target::Node(name)) {
             let _ = world.apply(Op::TypeLine { terminal, line: line.clone() });

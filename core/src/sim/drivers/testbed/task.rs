@@ -187,9 +187,7 @@ impl Testbed {
                 Stage::Replica { master } => Stage::Over(self.replica_of(master)),
                 Stage::Version { node } => {
                     let index = self.world.hosts.node_named(node);
-                    Stage::Over(
-                        index.map(|index| self.world.hosts.procs[index as usize].version().name().to_owned()),
-                    )
+                    Stage::Over(index.map(|index| self.world.hosts.procs[index].version().name().to_owned()))
                 }
                 Stage::Run { until_us } => {
                     self.world.run_until(end_us.min(*until_us));

@@ -15,6 +15,7 @@ use crate::sim::machines::queue::{ConnRef, Sched};
 use crate::sim::machines::tcp::Conn;
 use crate::sim::model::deployment::is_shared;
 use crate::sim::model::hardware::NetSetup;
+use crate::sim::model::ids::ClientId;
 use crate::sim::support::chunks::Chunks;
 use rules::Rule;
 use std::collections::VecDeque;
@@ -27,11 +28,11 @@ pub(crate) enum Owner {
     /// A node's, under the number that the node knows.
     Node(ConnId),
     /// A client's.
-    Client(u32),
+    Client(ClientId),
     /// One of the connections of a workload, which is that client.
-    Load { client: u32, conn: LoadConn },
+    Load { client: ClientId, conn: LoadConn },
     /// One of the sockets of an app, which is that client. Its kernel gives up a silent peer after `keepalive_s` seconds; never if that is 0.
-    App { client: u32, socket: u32, keepalive_s: u16 },
+    App { client: ClientId, socket: u32, keepalive_s: u16 },
     /// The health check of the supervisor on that host.
     HealthCheck,
     /// A job of a container. A connection to a loopback address also comes from one.
@@ -115,7 +116,7 @@ pub(crate) struct Net {
     /// came over them. Only observers read this.
     pub ended: Chunks<(u32, ConnId, ConnRef)>,
     /// The keepalive in seconds that a plain client has chosen, with the connection that it applies to. 0 is never.
-    pub client_keepalives: OrdMap<u32, (ConnRef, u16)>,
+    pub client_keepalives: OrdMap<ClientId, (ConnRef, u16)>,
 }
 
 impl Net {

@@ -979,7 +979,7 @@ impl Net {
                 owner: Owner::Client(client) | Owner::Load { client, .. } | Owner::App { client, .. },
                 open: true,
                 ..
-            } => Some(client),
+            } => Some(client.0),
             _ => None,
         }
     }

@@ -10,6 +10,7 @@ use crate::event::Event;
 use crate::node::Node;
 use crate::sim::clients::client::Clients;
 use crate::sim::model::fault::{FaultKind, Scope};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::processes::faults::{self, FaultEntry};
 use crate::sim::processes::hosts::Hosts;
@@ -45,8 +46,8 @@ impl Explainer<'_> {
         faults
     }
 
-    pub fn trouble_of(&self, node: u32) -> Option<String> {
-        let process = self.hosts.procs.get(node as usize)?;
+    pub fn trouble_of(&self, node: NodeId) -> Option<String> {
+        let process = self.hosts.process(node)?;
         let what = match process.life {
             _ if process.removed => "was removed",
             Life::Running => return None,
@@ -70,7 +71,7 @@ impl Explainer<'_> {
 
     pub fn blocker_of(&self, here: u32, other: u32) -> Option<String> {
         let process = self.hosts.procs.get(other as usize)?;
-        if let Some(trouble) = self.trouble_of(other) {
+        if let Some(trouble) = self.trouble_of(NodeId(other)) {
             return Some(trouble);
         }
         let faults = self.faults_between(here, other);
@@ -87,41 +88,41 @@ impl Explainer<'_> {
         if let Some(fault) = barrier.or_else(disk) {
             return Some(fault.text.clone());
         }
-        if let Some(name) = lookup::hanging_lookup(self.hosts, other) {
+        if let Some(name) = lookup::hanging_lookup(self.hosts, NodeId(other)) {
             return Some(format!("{} is blocked in a DNS lookup of {name}", process.name));
         }
-        if let Some(fault) = lookup::dns_blocker(self.hosts, here)
-            .filter(|_| self.hosts.master_followed_by(here) == Some(other))
+        if let Some(fault) = lookup::dns_blocker(self.hosts, NodeId(here))
+            .filter(|_| self.hosts.master_followed_by(NodeId(here)) == Some(NodeId(other)))
         {
             return Some(fault);
         }
-        let (hold, now_us) = (process.node()?.status().hold?, self.hosts.clocks_of(other).mono_us);
+        let (hold, now_us) = (process.node()?.status().hold?, self.hosts.clocks_of(NodeId(other)).mono_us);
         let lasts = hold.took_us.is_none_or(|took_us| now_us < hold.since_us.saturating_add(took_us));
         lasts.then(|| {
             format!("{} is busy with {}", process.name, hold.command.replace('|', " ").to_uppercase())
         })
     }
 
-    pub fn master_name(&self, replica: u32) -> String {
+    pub fn master_name(&self, replica: NodeId) -> String {
         let link = || self.hosts.node_at(replica)?.status().master;
         self.hosts
             .master_followed_by(replica)
-            .map(|master| self.hosts.name_of_host(master).to_owned())
+            .map(|master| self.hosts.name_of_host(master.0).to_owned())
             .or_else(|| link().map(|link| format!("{}:{}", link.host, link.port)))
             .unwrap_or_else(|| "an unknown master".into())
     }
 
-    fn master_node(&self, replica: u32) -> Option<&Node> {
+    fn master_node(&self, replica: NodeId) -> Option<&Node> {
         self.hosts.node_at(self.hosts.master_followed_by(replica)?)
     }
 
-    pub fn awaits_snapshot(&self, replica: u32) -> bool {
-        let Some(process) = self.hosts.procs.get(replica as usize) else { return false };
+    pub fn awaits_snapshot(&self, replica: NodeId) -> bool {
+        let Some(process) = self.hosts.process(replica) else { return false };
         let replicas = self.master_node(replica).map(|master| master.status().replicas).unwrap_or_default();
         replicas.iter().any(|replica| replica.ip == process.ip && replica.state != "online")
     }
 
-    pub fn needs_copy(&self, replica: u32) -> String {
+    pub fn needs_copy(&self, replica: NodeId) -> String {
         let config = self.master_node(replica).map(Node::config);
         let link = self.hosts.node_at(replica).and_then(|node| node.status().master);
         let has_begun =
@@ -134,11 +135,12 @@ impl Explainer<'_> {
         format!("needs a full sync from {}{delay}", self.master_name(replica))
     }
 
-    pub fn takeover_obstacle(&self, replica: u32) -> Option<String> {
+    pub fn takeover_obstacle(&self, replica: NodeId) -> Option<String> {
         let node = self.hosts.node_at(replica)?;
         let wait = node.takeover_wait(self.hosts.clocks_of(replica))?;
-        let (name, master) = (self.hosts.name_of_host(replica), self.master_name(replica));
-        let silence = self.hosts.master_followed_by(replica).map(|master| self.silence_of(replica, master));
+        let (name, master) = (self.hosts.name_of_host(replica.0), self.master_name(replica));
+        let silence =
+            self.hosts.master_followed_by(replica).map(|master| self.silence_of(replica.0, master.0));
         let silence = silence.unwrap_or_default();
         Some(match wait {
             TakeoverWait::Forbidden => {
@@ -187,8 +189,8 @@ impl Explainer<'_> {
     }
 
     /// Why a master has refused its vote in a replica's last election, in the words of its log.
-    fn refused_vote(&self, replica: u32, node: &Node) -> Option<String> {
-        let own = self.hosts.tape.after(0).filter(|change| change.node == Some(replica));
+    fn refused_vote(&self, replica: NodeId, node: &Node) -> Option<String> {
+        let own = self.hosts.tape.after(0).filter(|change| change.node == Some(replica.0));
         let asked =
             own.filter(|change| matches!(change.what, TapeKind::Node { event: Event::Candidate { .. } }));
         let asked_us = asked.last()?.at_us;

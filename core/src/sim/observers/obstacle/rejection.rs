@@ -5,14 +5,15 @@ use super::sentinel::unfit_words;
 use crate::sentinel::errors::Rejections;
 use crate::sentinel::view::{MasterView, Place, ReplicaView};
 use crate::sentinel::{Sentinel, Unfit};
+use crate::sim::model::ids::NodeId;
 use crate::sim::support::text::seconds;
 
 impl Explainer<'_> {
-    fn sentinel_at(&self, index: u32) -> Option<&Sentinel> {
+    fn sentinel_at(&self, index: NodeId) -> Option<&Sentinel> {
         self.hosts.sentinel_node(index)?.sentinel()
     }
 
-    pub(super) fn rejections(&self, sentinel: u32, master: &MasterView, place: &Place) -> Rejections {
+    pub(super) fn rejections(&self, sentinel: NodeId, master: &MasterView, place: &Place) -> Rejections {
         let now_ms = self.hosts.clocks_of(sentinel).wall_ms();
         let mut all = self.sentinel_at(sentinel).and_then(|own| own.rejections(&master.name, place, now_ms));
         if let Some(all) = &mut all
@@ -23,17 +24,22 @@ impl Explainer<'_> {
         all.unwrap_or_default()
     }
 
-    pub fn ping_error(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
+    pub fn ping_error(&self, sentinel: NodeId, master: &MasterView, place: &Place) -> Option<String> {
         self.rejections(sentinel, master, place).ping.map(|(_, error)| error.to_string())
     }
 
     /// Returns the same as a clause that follows the node's name.
-    pub(super) fn ping_rejection(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
+    pub(super) fn ping_rejection(
+        &self,
+        sentinel: NodeId,
+        master: &MasterView,
+        place: &Place,
+    ) -> Option<String> {
         let (how, error) = self.rejections(sentinel, master, place).ping?;
         Some(format!("{} `{error}`", how.replace("answers", "replies to")))
     }
 
-    pub fn master_symptom(&self, sentinel: u32, master: &MasterView) -> Option<String> {
+    pub fn master_symptom(&self, sentinel: NodeId, master: &MasterView) -> Option<String> {
         let name = self.hosts.name_at_place(&master.watched);
         let is_late = master.silent_ms > master.down_after_ms.min(super::sentinel::USUAL_SILENCE_MS);
         if let Some(rejection) = self.ping_rejection(sentinel, master, &master.watched) {
@@ -54,14 +60,16 @@ impl Explainer<'_> {
     }
 
     /// Returns whether something certainly keeps a Sentinel from hearing its master.
-    pub(super) fn is_blocked(&self, sentinel: u32, master: &MasterView) -> bool {
-        self.hosts.node_at_place(&master.watched).is_none_or(|node| self.blocker_of(sentinel, node).is_some())
+    pub(super) fn is_blocked(&self, sentinel: NodeId, master: &MasterView) -> bool {
+        self.hosts
+            .node_at_place(&master.watched)
+            .is_none_or(|node| self.blocker_of(sentinel.0, node.0).is_some())
     }
 
     /// Returns why a replica may not be promoted, as a clause with its name.
     pub(super) fn unfit_clause(
         &self,
-        sentinel: u32,
+        sentinel: NodeId,
         master: &MasterView,
         replica: &ReplicaView,
     ) -> Option<String> {
@@ -81,7 +89,7 @@ impl Explainer<'_> {
         ))
     }
 
-    pub fn order_rejection(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
+    pub fn order_rejection(&self, sentinel: NodeId, master: &MasterView, place: &Place) -> Option<String> {
         let (command, error) = self.rejections(sentinel, master, place).order?;
         let name = self.hosts.name_at_place(place);
         let config = self
@@ -100,19 +108,19 @@ impl Explainer<'_> {
         })
     }
 
-    pub fn failover_failure(&self, sentinel: u32, master: &MasterView) -> Option<(u64, String)> {
+    pub fn failover_failure(&self, sentinel: NodeId, master: &MasterView) -> Option<(u64, String)> {
         let Some(failover) = &master.failover else { return self.abort_cause(sentinel, master) };
         let rejection = self.order_rejection(sentinel, master, failover.promoted.as_ref()?)?;
         Some((failover.epoch, rejection))
     }
 
-    fn abort_cause(&self, sentinel: u32, master: &MasterView) -> Option<(u64, String)> {
+    fn abort_cause(&self, sentinel: NodeId, master: &MasterView) -> Option<(u64, String)> {
         let (epoch, event) = self.sentinel_at(sentinel)?.last_abort(&master.name)?;
         let choice = master.last_choice.as_ref().filter(|choice| choice.epoch == epoch);
         let chosen = choice.and_then(|choice| choice.replicas.iter().find(|replica| replica.is_best));
         let cause = match (event, chosen) {
             ("-failover-abort-not-elected", _) => {
-                format!("{} got too few votes", self.hosts.name_of_host(sentinel))
+                format!("{} got too few votes", self.hosts.name_of_host(sentinel.0))
             }
             (_, None) => "no replica could be promoted".to_owned(),
             (_, Some(ReplicaView { address, .. })) => {

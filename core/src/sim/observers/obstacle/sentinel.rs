@@ -3,6 +3,7 @@
 use super::Explainer;
 use crate::sentinel::view::{MasterView, PeerView, Place};
 use crate::sentinel::{FailoverState, Unfit};
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::lookup;
 use crate::sim::support::text::seconds;
 use serde::{Deserialize, Serialize};
@@ -49,17 +50,17 @@ fn reached(master: &MasterView) -> usize {
 }
 
 impl Explainer<'_> {
-    pub fn silence_at(&self, sentinel: u32, place: &Place) -> String {
-        let silence = self.hosts.node_at_place(place).map(|node| self.silence_of(sentinel, node));
+    pub fn silence_at(&self, sentinel: NodeId, place: &Place) -> String {
+        let silence = self.hosts.node_at_place(place).map(|node| self.silence_of(sentinel.0, node.0));
         silence.unwrap_or_else(|| " (no server is at that address)".into())
     }
 
-    pub fn failover_obstacle(&self, sentinel: u32) -> Option<String> {
+    pub fn failover_obstacle(&self, sentinel: NodeId) -> Option<String> {
         let masters = self.hosts.sentinel_view(sentinel)?.masters;
         masters.iter().find_map(|master| self.failover_wait(sentinel, master)).map(|(_, clause)| clause)
     }
 
-    pub fn failover_wait(&self, sentinel: u32, master: &MasterView) -> Option<(FailoverWait, String)> {
+    pub fn failover_wait(&self, sentinel: NodeId, master: &MasterView) -> Option<(FailoverWait, String)> {
         if self.trouble_of(sentinel).is_some() || !self.has_cause_to_fail_over(master) {
             return None;
         }
@@ -118,7 +119,7 @@ impl Explainer<'_> {
     }
 
     /// What keeps a Sentinel from asking for votes.
-    fn wait_to_begin(&self, sentinel: u32, master: &MasterView) -> Option<(FailoverWait, String)> {
+    fn wait_to_begin(&self, sentinel: NodeId, master: &MasterView) -> Option<(FailoverWait, String)> {
         let name = self.hosts.name_at_place(&master.watched);
         let is_answering = master.silent_ms <= USUAL_SILENCE_MS && !self.is_blocked(sentinel, master);
         let down_after = format!("`down-after-milliseconds {}`", master.down_after_ms);
@@ -157,7 +158,7 @@ impl Explainer<'_> {
     }
 
     /// Returns the Sentinels that one does not reach, with their errors, in brackets.
-    fn unreached(&self, sentinel: u32, master: &MasterView) -> String {
+    fn unreached(&self, sentinel: NodeId, master: &MasterView) -> String {
         let (mut silent, mut parts) = (Vec::new(), Vec::new());
         for other in master.sentinels.iter().filter(|other| other.is_down) {
             let name = self.hosts.name_at_place(&other.address);
@@ -171,7 +172,7 @@ impl Explainer<'_> {
     }
 
     /// Why too few Sentinels agree that the master `name` is down: they are not there, do not answer, or think otherwise.
-    fn no_quorum(&self, sentinel: u32, master: &MasterView, name: &str) -> String {
+    fn no_quorum(&self, sentinel: NodeId, master: &MasterView, name: &str) -> String {
         let (quorum, all) = (master.quorum as usize, master.sentinels.len() + 1);
         let rejection = |other: &PeerView| {
             let error = self.rejections(sentinel, master, &other.address).opinion?;
@@ -194,7 +195,7 @@ impl Explainer<'_> {
         format!("the quorum is {quorum}, but {lack}")
     }
 
-    fn no_majority(&self, sentinel: u32, master: &MasterView) -> String {
+    fn no_majority(&self, sentinel: NodeId, master: &MasterView) -> String {
         format!(
             "the quorum of {} agrees, but a leader needs the votes of {} of all {} Sentinels, and it reaches only {}, itself included{}",
             master.quorum,
@@ -205,7 +206,7 @@ impl Explainer<'_> {
         )
     }
 
-    fn no_good_replica(&self, sentinel: u32, master: &MasterView) -> String {
+    fn no_good_replica(&self, sentinel: NodeId, master: &MasterView) -> String {
         let reasons: Vec<String> = master
             .replicas
             .iter()
@@ -218,7 +219,7 @@ impl Explainer<'_> {
     }
 
     /// Returns why the last failover came to nothing, if that is known, and the rule that delays the next one.
-    fn must_wait(&self, sentinel: u32, master: &MasterView) -> String {
+    fn must_wait(&self, sentinel: NodeId, master: &MasterView) -> String {
         let other = master.sentinels.iter().find(|other| Some(&other.id) == master.voted_for.as_ref());
         let did = other.map_or_else(
             || "it has attempted a failover".to_owned(),

@@ -3,6 +3,7 @@
 use super::scheduler::machine_name;
 use super::setup::nodes_of;
 use super::{Kubernetes, MachineStatus, Manifest, PodEvent, PodStatus, WorkloadStatus};
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::faults::partition::groups;
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
@@ -89,8 +90,8 @@ impl Api for Server<'_, '_> {
     fn delete_pod(&mut self, pod: &str, grace_us: Option<u64>) {
         if let Some(slot) = self.0.cluster().slot_of_pod(pod) {
             let mut nodes = self.0.cluster().slots[slot].nodes.iter().map(|it| it.1);
-            let is_cut_off = |node| {
-                self.0.hosts().procs[node as usize].life.has_process() && !groups(self.0.hosts()).is_empty()
+            let is_cut_off = |node: NodeId| {
+                self.0.hosts().procs[node].life.has_process() && !groups(self.0.hosts()).is_empty()
             };
             if grace_us == Some(0) && nodes.any(is_cut_off) {
                 let why =

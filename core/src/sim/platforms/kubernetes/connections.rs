@@ -19,7 +19,7 @@ impl Cluster {
             (Some(place), _) => {
                 let slot = &self.slots[place.0];
                 match self.run(place)?.node.or(slot.nodes.first().map(|it| it.1)) {
-                    Some(node) => return Some(node),
+                    Some(node) => return Some(node.0),
                     None => slot.client?,
                 }
             }
@@ -27,7 +27,7 @@ impl Cluster {
             (None, Purpose::Fork(parent, _)) => return self.host_of_task(clients, parent),
             (None, _) => return None,
         };
-        Some(clients.all[client as usize].link.host)
+        Some(clients.all[client].link.host)
     }
 }
 

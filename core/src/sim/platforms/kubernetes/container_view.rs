@@ -24,7 +24,7 @@ impl Pods {
         let is_wanted =
             |number: u64| if previous { number > *before && number <= *last } else { number > *last };
         let own = log.iter().filter(|line| is_wanted(line.0)).map(|line| (line.1, line.2.clone()));
-        let process = node.iter().map(|&node| &hosts.procs[node as usize]);
+        let process = node.iter().map(|&node| &hosts.procs[node]);
         let lines = process.flat_map(|it| {
             it.log.iter().filter(|line| is_wanted(line.number) && it.observation(line).is_none())
         });
@@ -46,7 +46,7 @@ impl Pods {
         let node = from.and_then(|pod| cluster.slots[cluster.slot_of_pod(pod)?].nodes.first());
         let addresses = match host.parse::<std::net::IpAddr>() {
             Ok(_) => &[host.to_owned()][..],
-            Err(_) => records.look_up(node.map_or("", |it| hosts.name_of_host(it.1)), host)?,
+            Err(_) => records.look_up(node.map_or("", |it| hosts.name_of_host(it.1.0)), host)?,
         };
         let behind = |ip: &String| {
             let endpoint = (ip.clone(), port);

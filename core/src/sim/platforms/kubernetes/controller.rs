@@ -60,7 +60,7 @@ impl Kubernetes<'_> {
             }
             let node = self.hosts().node_named(&name)?;
             let is_taken = self.cluster().slot_of_node(node).is_some();
-            let process = &mut self.hosts_mut().procs[node as usize];
+            let process = &mut self.hosts_mut().procs[node];
             if process.kind != kind || is_taken {
                 return Err(format!(
                     "{name} is the name of another node; rename the workload `{}`",
@@ -69,7 +69,7 @@ impl Kubernetes<'_> {
             }
             (process.is_pod, process.ended_by) = (true, Some(kubelet::WAITS));
             process.port = port.map_or(0, |ports| ports.client);
-            self.hosts_mut().net.hosts[node as usize].own_ports = vec![process.port];
+            self.hosts_mut().net.hosts[node.0 as usize].own_ports = vec![process.port];
             nodes.push((container.name.clone(), node));
         }
         let slots = &mut self.cluster_mut().slots;
@@ -104,7 +104,7 @@ impl Kubernetes<'_> {
         let versions: Vec<_> =
             nodes.iter().map(|(name, node)| (*node, image(name).map(|it| Image::of(it).version()))).collect();
         for (node, version) in versions {
-            self.hosts_mut().procs[node as usize].image = version;
+            self.hosts_mut().procs[node].image = version;
         }
     }
 
@@ -266,7 +266,7 @@ impl Kubernetes<'_> {
         }
         self.detach_claims(slot);
         for (_, node) in std::mem::take(&mut self.cluster_mut().slots[slot].nodes) {
-            self.hosts_mut().procs[node as usize].is_pod = false;
+            self.hosts_mut().procs[node].is_pod = false;
             self.runtime.remove_node(node);
         }
         self.pods_changed();

@@ -4,6 +4,7 @@ use super::Kubernetes;
 use super::server::values_of;
 use super::tasks::Place;
 use crate::sim::model::deployment::is_loopback;
+use crate::sim::model::ids::NodeId;
 use vitrine_kubernetes::manifest::ServicePort;
 use vitrine_kubernetes::path::{is_system_folder, join};
 
@@ -57,7 +58,7 @@ impl Kubernetes<'_> {
     }
 
     /// A node starts despite a line that it cannot use, such as an invalid `user`.
-    pub(super) fn note_unusable_lines(&mut self, slot: usize, node: u32) {
+    pub(super) fn note_unusable_lines(&mut self, slot: usize, node: NodeId) {
         let lines = self.hosts().node_at(node).into_iter().flat_map(|node| &node.config().missing);
         // Modules are an assumption.
         let reasons: Vec<&str> = lines.map(|it| it.why).filter(|why| !why.starts_with("modules")).collect();
@@ -76,7 +77,7 @@ impl Kubernetes<'_> {
     pub(super) fn note_closed_targets(&mut self) {
         let (cluster, mut gaps) = (self.cluster(), Vec::new());
         for (slot, pod) in cluster.pods().filter(|it| it.1.is_ready() && !it.1.is_terminating()) {
-            let processes = || cluster.slots[slot].nodes.iter().map(|it| &self.hosts().procs[it.1 as usize]);
+            let processes = || cluster.slots[slot].nodes.iter().map(|it| &self.hosts().procs[it.1]);
             if processes().next().is_none() || !processes().all(|it| it.life.has_process()) {
                 continue;
             }

@@ -5,6 +5,7 @@ use super::probes::ProbeState;
 use super::scheduler::machine_name;
 use super::tasks::{Place, Purpose};
 use super::{Cluster, Kind, Kubernetes};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::observation::{ContainerEvent, Observation, PodChange};
 use crate::sim::processes::hosts::Hosts;
@@ -42,7 +43,7 @@ impl Cluster {
         self.pod(slot)?.runs.get(at)
     }
 
-    pub(super) fn place_of_node(&self, node: u32) -> Option<Place> {
+    pub(super) fn place_of_node(&self, node: NodeId) -> Option<Place> {
         let slot = self.slot_of_node(node)?;
         Some((slot, self.pod(slot)?.runs.iter().position(|run| run.node == Some(node))?))
     }
@@ -112,8 +113,7 @@ impl Kubernetes<'_> {
             self.leave_machine(slot);
         }
         for (_, node) in nodes {
-            self.hosts_mut().procs[node as usize].zone =
-                zones::zone_label(self.hosts(), &machine_name(machine));
+            self.hosts_mut().procs[node].zone = zones::zone_label(self.hosts(), &machine_name(machine));
         }
         self.pod_event(slot, PodChange::Scheduled { machine: machine_name(machine) });
         self.set_stage(slot, Stage::Creating(self.hosts().s.now_us + SANDBOX_US));
@@ -234,7 +234,7 @@ impl Kubernetes<'_> {
         let Some(Run { stop: Some(stop), node, forwards_signals, .. }) = self.run_mut(place) else { return };
         (stop.is_signalled, stop.kill_at_us) = (true, stop.kill_at_us.max(now_us + GRACE_US_MIN));
         let (node, forwards_signals) = (*node, *forwards_signals);
-        match node.filter(|&node| self.hosts().procs[node as usize].life.has_process()) {
+        match node.filter(|&node| self.hosts().procs[node].life.has_process()) {
             Some(node) if forwards_signals => self.runtime.terminate(node),
             Some(_) => self.container_event(place, ContainerEvent::SigtermNotForwarded),
             None if self.pod(place.0).is_some_and(|pod| pod.container(place.1).handles_sigterm) => {
@@ -246,9 +246,9 @@ impl Kubernetes<'_> {
     }
 
     /// Notes why a node's process is ending, if the kubelet is the reason.
-    pub(super) fn explain_end(&mut self, node: u32) {
+    pub(super) fn explain_end(&mut self, node: NodeId) {
         let stop = self.cluster().place_of_node(node).and_then(|place| self.run(place)?.stop);
-        let (now_us, process) = (self.hosts().s.now_us, &mut self.hosts_mut().procs[node as usize]);
+        let (now_us, process) = (self.hosts().s.now_us, &mut self.hosts_mut().procs[node]);
         process.ended_by = stop.and_then(|stop| match process.life {
             Life::Exited { code: 0 } => Some(stop.words[0]),
             Life::Killed if stop.kill_at_us <= now_us => Some(stop.words[1]),
@@ -260,7 +260,7 @@ impl Kubernetes<'_> {
     pub(super) fn end_container(&mut self, place @ (slot, at): Place, code: i32) {
         let Some(&Run { state: State::Running(since_us), node, .. }) = self.run(place) else { return };
         self.end_tasks(|task| task.place == Some(place));
-        if let Some(node) = node.filter(|&node| self.hosts().procs[node as usize].life.has_process()) {
+        if let Some(node) = node.filter(|&node| self.hosts().procs[node].life.has_process()) {
             self.runtime.kill(node);
             self.cluster_mut().ended.retain(|ended| ended.0 != node);
         }
@@ -297,11 +297,10 @@ impl Kubernetes<'_> {
     }
 
     /// A node has lost power. If it was its pod's last one, the machine is gone for that pod.
-    pub(super) fn container_lost_power(&mut self, node: u32) {
+    pub(super) fn container_lost_power(&mut self, node: NodeId) {
         let Some(place @ (slot, _)) = self.cluster().place_of_node(node) else { return };
         self.end_container(place, 255);
-        let is_off =
-            |it: &(String, u32)| it.1 == node || self.hosts().procs[it.1 as usize].life == Life::PowerLost;
+        let is_off = |it: &(String, NodeId)| it.1 == node || self.hosts().procs[it.1].life == Life::PowerLost;
         if self.cluster().slots[slot].nodes.iter().all(is_off)
             && self.pod(slot).is_some_and(|it| it.machine.is_some())
         {
@@ -313,14 +312,14 @@ impl Kubernetes<'_> {
     }
 
     /// Starts a node's container without back-off. After a power loss, the pod gets a new sandbox.
-    pub(super) fn start_container_manually(&mut self, node: u32) {
+    pub(super) fn start_container_manually(&mut self, node: NodeId) {
         let Some(place @ (slot, _)) = self.cluster().place_of_node(node) else { return };
         if self.pod(slot).is_some_and(|pod| pod.stage == Stage::PowerLost) {
             self.release_address(slot);
             self.set_stage(slot, Stage::Creating(self.hosts().s.now_us + SANDBOX_US));
             return self.update_machine_power(slot);
         }
-        if !self.hosts().procs[node as usize].life.has_process() {
+        if !self.hosts().procs[node].life.has_process() {
             self.end_container(place, KILLED);
         }
         if let Some(Run { state: State::Waiting(at_us), .. }) = self.run_mut(place) {
@@ -359,8 +358,8 @@ impl Kubernetes<'_> {
         for (_, node) in own.nodes.clone() {
             // What kept the old pod down does not apply to the next one.
             faults::forget_downtime(self.hosts_mut(), node);
-            self.hosts_mut().procs[node as usize].restart = None;
-            self.hosts_mut().procs[node as usize].zone = None;
+            self.hosts_mut().procs[node].restart = None;
+            self.hosts_mut().procs[node].zone = None;
             self.power_on(node);
         }
         self.delete_doomed_claims();
@@ -369,6 +368,6 @@ impl Kubernetes<'_> {
 }
 
 /// Returns true while the user decides when a node starts again: it has no power, or is in a `restart`, a `shutdown` or a timed fault.
-fn is_held_down(hosts: &Hosts, node: u32) -> bool {
-    hosts.procs[node as usize].life == Life::PowerLost || supervisor::is_stopped_manually(hosts, node)
+fn is_held_down(hosts: &Hosts, node: NodeId) -> bool {
+    hosts.procs[node].life == Life::PowerLost || supervisor::is_stopped_manually(hosts, node)
 }

@@ -34,6 +34,7 @@ pub use vitrine_kubernetes::status::{ContainerStatus, MachineStatus, PodEvent, P
 pub use volumes::LINKS_PATH;
 
 use crate::sim::machines::queue::Ev;
+use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::life::Life;
 use crate::sim::model::machine::MachinePart;
 use crate::sim::model::machine::change::ALL_NODES;
@@ -63,9 +64,9 @@ struct Slot {
     /// The template of its last pod.
     template: Rc<Template>,
     /// The node of each container that has one, by the container's name.
-    nodes: Vec<(String, u32)>,
+    nodes: Vec<(String, NodeId)>,
     /// The client whose host a pod without nodes uses.
-    client: Option<u32>,
+    client: Option<ClientId>,
     pod: Option<Pod>,
     /// How many pods it has had.
     generations: u32,
@@ -107,9 +108,9 @@ pub(crate) struct Cluster {
     /// Those that are gone, until a new pod needs them.
     deleted_claims: OrdSet<String>,
     /// The nodes whose process has ended since the timer last went off, and how.
-    ended: Vec<(u32, Life)>,
+    ended: Vec<(NodeId, Life)>,
     /// The nodes that were started by hand, or have got power, since then.
-    started: Vec<u32>,
+    started: Vec<NodeId>,
     events: Chunks<(PodEvent, Observation)>,
     gaps: Rc<Vec<String>>,
     assumptions: Rc<Vec<String>>,
@@ -137,7 +138,7 @@ impl Cluster {
         self.pods().find(|(_, pod)| pod.name == name).map(|(slot, _)| slot)
     }
 
-    fn slot_of_node(&self, node: u32) -> Option<usize> {
+    fn slot_of_node(&self, node: NodeId) -> Option<usize> {
         self.slots.iter().position(|slot| slot.nodes.iter().any(|it| it.1 == node))
     }
 }
@@ -279,8 +280,8 @@ impl Kubernetes<'_> {
 
     /// A pod's process has ended, or its host has lost power.
     #[inline(never)]
-    pub fn pod_process_ended(&mut self, node: u32) {
-        let life = self.hosts().procs[node as usize].life.clone();
+    pub fn pod_process_ended(&mut self, node: NodeId) {
+        let life = self.hosts().procs[node].life.clone();
         self.explain_end(node);
         self.cluster_mut().ended.push((node, life));
         self.pods_changed();
@@ -288,17 +289,17 @@ impl Kubernetes<'_> {
 
     /// A pod's node is started by hand, or by the end of a fault.
     #[inline(never)]
-    pub fn start_pod_process(&mut self, node: u32) {
+    pub fn start_pod_process(&mut self, node: NodeId) {
         self.power_on(node);
         self.cluster_mut().started.push(node);
         self.pods_changed();
     }
 
-    fn power_on(&mut self, node: u32) {
+    fn power_on(&mut self, node: NodeId) {
         let Hosts { net, s, .. } = self.hosts_mut();
-        net.set_power(s, node, true);
-        if self.hosts().procs[node as usize].life == Life::PowerLost {
-            self.hosts_mut().procs[node as usize].ended_by = Some(kubelet::WAITS);
+        net.set_power(s, node.0, true);
+        if self.hosts().procs[node].life == Life::PowerLost {
+            self.hosts_mut().procs[node].ended_by = Some(kubelet::WAITS);
             self.hosts_mut().set_life(node, Life::Exited { code: 0 });
         }
     }
@@ -310,7 +311,7 @@ impl Kubernetes<'_> {
     /// Records an event, also in the log of a container's node or else of the pod's first node. It becomes the cause of what follows.
     fn record_event(
         &mut self,
-        (slot, node): (usize, Option<u32>),
+        (slot, node): (usize, Option<NodeId>),
         (reason, is_warning): (&'static str, bool),
         what: Observation,
     ) {
@@ -339,7 +340,7 @@ impl Kubernetes<'_> {
 /// Refuses an action that the manifest would undo, or that has a kubectl command.
 #[inline(never)]
 pub(crate) fn check_for_pods(hosts: &Hosts, op: &Op) -> Result<(), String> {
-    let is_pod = |name: &str| hosts.node_index(name).is_some_and(|node| hosts.procs[node as usize].is_pod);
+    let is_pod = |name: &str| hosts.node_index(name).is_some_and(|node| hosts.procs[node].is_pod);
     let (node, remedy) = match op {
         Op::SetMachine { change, .. } if change.part() != MachinePart::Supervisor => return Ok(()),
         Op::SetMachine { node, .. } if node == ALL_NODES => {

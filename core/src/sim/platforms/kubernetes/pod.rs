@@ -2,6 +2,7 @@
 
 use super::Slot;
 use super::probes::ProbeState;
+use crate::sim::model::ids::NodeId;
 use crate::sim::support::chunks::Chunks;
 use std::rc::Rc;
 use vitrine_kubernetes::container::Environment;
@@ -43,7 +44,7 @@ pub(super) struct Stop {
 /// A container of a pod.
 #[derive(Clone)]
 pub(super) struct Run {
-    pub node: Option<u32>,
+    pub node: Option<NodeId>,
     pub state: State,
     pub environment: Rc<Environment>,
     /// The objects at its last start.

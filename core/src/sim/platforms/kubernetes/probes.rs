@@ -91,7 +91,7 @@ impl Kubernetes<'_> {
                 Handler::Tcp(port) => {
                     let port = self.pod(place.0).and_then(|pod| pod.template.port(port));
                     let nodes = self.cluster().slots[place.0].nodes.iter();
-                    let mut open = nodes.flat_map(|it| &self.hosts().net.hosts[it.1 as usize].ports);
+                    let mut open = nodes.flat_map(|it| &self.hosts().net.hosts[it.1.0 as usize].ports);
                     let result = open.any(|it| Some(it.0) == port).then_some(()).ok_or("connection refused");
                     self.end_probe(place, kind, result);
                 }

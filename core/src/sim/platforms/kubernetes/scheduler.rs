@@ -119,13 +119,13 @@ impl Kubernetes<'_> {
             Some((ip, other)) => {
                 // Nodes keep their address while they have no pod.
                 let nodes = &self.cluster().slots[other].nodes;
-                if nodes.iter().any(|it| self.hosts().procs[it.1 as usize].ip == ip) {
+                if nodes.iter().any(|it| self.hosts().procs[it.1].ip == ip) {
                     let spare = self.fresh_address();
                     self.move_slot(other, &spare);
                 }
                 ip
             }
-            None if is_first => self.hosts().procs[node as usize].ip.clone(),
+            None if is_first => self.hosts().procs[node].ip.clone(),
             None => self.fresh_address(),
         };
         self.move_slot(slot, &ip);
@@ -134,7 +134,7 @@ impl Kubernetes<'_> {
 
     fn move_slot(&mut self, slot: usize, ip: &str) {
         for (_, node) in self.cluster().slots[slot].nodes.clone() {
-            if self.hosts().procs[node as usize].ip != ip {
+            if self.hosts().procs[node].ip != ip {
                 self.runtime.readdress(node, ip.to_owned());
             }
         }

@@ -9,6 +9,7 @@ use crate::config::text::split_args;
 use crate::sim::compat::marks;
 use crate::sim::compat::sentinels::CONF_MARK;
 use crate::sim::compat::versions::marked;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::faults;
@@ -100,10 +101,9 @@ impl Kubernetes<'_> {
     /// A job starts a server, and waits for its end.
     pub(super) fn serve(&mut self, id: u32, place: Option<Place>, server: Server) {
         let kind = if server.is_sentinel { ProgramKind::Sentinel } else { ProgramKind::Redis };
-        let node = place
-            .and_then(|place| self.run(place)?.node)
-            .filter(|&it| self.hosts().procs[it as usize].kind == kind);
-        let is_free = |&node: &u32| !self.hosts().procs[node as usize].life.has_process();
+        let node =
+            place.and_then(|place| self.run(place)?.node).filter(|&it| self.hosts().procs[it].kind == kind);
+        let is_free = |&node: &NodeId| !self.hosts().procs[node].life.has_process();
         let (Some(place), Some(node)) = (place, node.filter(is_free)) else {
             let why = "A container starts a server that its command does not name, or several. Give each server a container.";
             place.iter().for_each(|place| self.pod_gap(place.0, why));
@@ -130,7 +130,7 @@ impl Kubernetes<'_> {
         }
         self.note_ignored_settings(place, &conf, &folder, is_official);
         let conf = marked(&conf, version);
-        let mut machine = self.hosts().procs[node as usize].machine;
+        let mut machine = self.hosts().procs[node].machine;
         if limit_bytes.is_some()
             && kind.holds_data()
             && machine.host.and_then(|it| it.limit_bytes) != limit_bytes
@@ -140,25 +140,25 @@ impl Kubernetes<'_> {
         }
         self.mount_for_server(place, node, &conf, server.conf_path.as_deref(), &folder);
         // Workloads and panels read ports, passwords and the mode from the setup.
-        Rc::make_mut(&mut self.hosts_mut().setup).nodes[node as usize].conf =
+        Rc::make_mut(&mut self.hosts_mut().setup).nodes[node.0 as usize].conf =
             machine.mark(&(conf + &comments));
         self.run_mut(place).into_iter().for_each(|run| run.forwards_signals = server.gets_signals);
-        self.hosts_mut().procs[node as usize].has_conf_file = server.conf_path.is_some();
+        self.hosts_mut().procs[node].has_conf_file = server.conf_path.is_some();
         self.await_until(id, Wait::Server, u64::MAX);
         faults::forget_downtime(self.hosts_mut(), node);
-        let before = (self.hosts().procs[node as usize].ip.clone(), self.hosts().procs[node as usize].port);
+        let before = (self.hosts().procs[node].ip.clone(), self.hosts().procs[node].port);
         self.runtime.start(node);
         self.note_unusable_lines(place.0, node);
-        let after = (before.0.clone(), self.hosts().procs[node as usize].port);
+        let after = (before.0.clone(), self.hosts().procs[node].port);
         self.runtime.clients_mut().move_terminals(&before, &after);
-        if !self.hosts().procs[node as usize].life.has_process() {
+        if !self.hosts().procs[node].life.has_process() {
             self.pod_process_ended(node);
         }
         self.pods_changed();
     }
 
     /// Tells the job that started a server how it has ended.
-    pub(super) fn server_ended(&mut self, node: u32, life: &Life) {
+    pub(super) fn server_ended(&mut self, node: NodeId, life: &Life) {
         let code = match life {
             Life::PowerLost => return self.container_lost_power(node),
             Life::Exited { code } => *code,

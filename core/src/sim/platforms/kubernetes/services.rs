@@ -85,9 +85,8 @@ impl Kubernetes<'_> {
                     .insert((ip.clone(), port.port), self.cluster().backends(service, &port.target));
             }
             let mut selected = cluster.slots.iter().filter(|slot| service.selects(&slot.template.labels));
-            let first = selected
-                .find_map(|slot| slot.nodes.first())
-                .map(|it| self.hosts().procs[it.1 as usize].ip.clone());
+            let first =
+                selected.find_map(|slot| slot.nodes.first()).map(|it| self.hosts().procs[it.1].ip.clone());
             records.meant.insert(service.name.clone(), first.unwrap_or(ip));
             records.published.insert(service.name.clone(), addresses);
         }
@@ -95,8 +94,8 @@ impl Kubernetes<'_> {
             let hosts = own
                 .nodes
                 .iter()
-                .map(|it| it.1)
-                .chain(own.client.map(|it| self.runtime.clients().all[it as usize].link.host));
+                .map(|it| it.1.0)
+                .chain(own.client.map(|it| self.runtime.clients().all[it].link.host));
             let (hostname, subdomain) = self.cluster().names_of_pod(slot).unwrap_or_else(|| {
                 let service = cluster.manifest.workload(&own.workload).map(|it| it.service.clone());
                 (format!("{}-{}", own.workload, own.ordinal), service.unwrap_or_default())

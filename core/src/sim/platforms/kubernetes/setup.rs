@@ -9,6 +9,7 @@ use crate::sim::compat::marks;
 use crate::sim::compat::sentinels::CONF_MARK;
 use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::model::deployment::{Addresses, Options};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::hosts::Hosts;
 use std::rc::Rc;
@@ -99,12 +100,11 @@ impl Pods {
     #[inline(never)]
     pub fn put_manifest_into(&self, hosts: &Hosts, setup: &mut Setup) {
         for node in &mut setup.nodes {
-            let Some(index) = hosts.node_index(&node.name).filter(|&it| hosts.procs[it as usize].is_pod)
-            else {
+            let Some(index) = hosts.node_index(&node.name).filter(|&it| hosts.procs[it].is_pod) else {
                 continue;
             };
             let (process, (directives, comments)) =
-                (&hosts.procs[index as usize], self.cluster().added_conf(hosts, index));
+                (&hosts.procs[index], self.cluster().added_conf(hosts, index));
             let mark = if process.kind == ProgramKind::Sentinel { CONF_MARK } else { "" };
             node.conf = process.machine.mark(&format!("{mark}port {}\n{directives}{comments}", process.port));
         }
@@ -126,14 +126,14 @@ impl Pods {
 
 impl Cluster {
     /// What the first setup adds to the configuration of a pod's node: directives, and comments. Later pods are like the first.
-    pub(super) fn added_conf(&self, hosts: &Hosts, node: u32) -> (String, String) {
+    pub(super) fn added_conf(&self, hosts: &Hosts, node: NodeId) -> (String, String) {
         let cluster = self;
         let first_of_kind = cluster.slot_of_node(node).and_then(|slot| {
             let slot = &cluster.slots[slot];
             let first = cluster.slots.iter().find(|other| other.workload == slot.workload)?;
             first.nodes.get(slot.nodes.iter().position(|it| it.1 == node)?).map(|it| it.1)
         });
-        let conf = |node: u32| Some(additions(&hosts.origin.setup.nodes.get(node as usize)?.conf));
+        let conf = |node: NodeId| Some(additions(&hosts.origin.setup.nodes.get(node.0 as usize)?.conf));
         conf(node).or_else(|| Some((conf(first_of_kind?)?.0, String::new()))).unwrap_or_default()
     }
 }
@@ -174,8 +174,7 @@ impl Kubernetes<'_> {
             has_settled: false,
             timer_us: None,
         }));
-        let have_run =
-            (0..self.hosts().procs.len() as u32).any(|node| data_folder(self.hosts(), node).is_some());
+        let have_run = self.hosts().ids().any(|node| data_folder(self.hosts(), node).is_some());
         for workload in &manifest.workloads {
             // A workload that was scaled to 0 keeps its nodes, for their claims.
             let is_kept = |world: &Self, at| {

@@ -7,6 +7,7 @@ use crate::resp::Decoder;
 use crate::sim::clients::client::Kind;
 use crate::sim::clients::terminal::lost_words;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::ClientId;
 use crate::sim::model::observation::ContainerEvent;
 use crate::sim::processes::process::LOG_LINES_MAX;
 use std::rc::Rc;
@@ -38,7 +39,7 @@ pub(super) enum Purpose {
     /// The kubectl of this task has started it.
     Exec(u32),
     /// A line in this terminal.
-    Line(u32),
+    Line(ClientId),
 }
 
 /// What a job waits for.
@@ -119,7 +120,7 @@ impl Kubernetes<'_> {
 
     /// Runs a line of a terminal in the operator's shell. `None` interrupts the one that runs.
     #[inline(never)]
-    pub fn run_shell_line(&mut self, terminal: u32, line: Option<String>) {
+    pub fn run_shell_line(&mut self, terminal: ClientId, line: Option<String>) {
         let running =
             self.cluster().tasks.iter().find(|it| it.1.purpose == Purpose::Line(terminal)).map(|it| *it.0);
         running.into_iter().for_each(|id| drop(self.remove_task(id)));
@@ -359,8 +360,7 @@ impl Kubernetes<'_> {
             (Purpose::Exec(caller), _) => self.program_printed(caller, stream, text),
             (Purpose::Line(terminal), _) => {
                 let now_us = self.hosts().s.now_us;
-                if let Kind::Terminal(terminal) = &mut self.runtime.clients_mut().all[terminal as usize].kind
-                {
+                if let Kind::Terminal(terminal) = &mut self.runtime.clients_mut().all[terminal].kind {
                     terminal.shell_printed(now_us, stream == 1, text);
                 }
             }

@@ -3,6 +3,7 @@
 use super::pod::{Pod, Stage, State};
 use super::scheduler::{machine_address, machine_name};
 use super::{ContainerStatus, MachineStatus, Manifest, PodEvent, PodStatus, Pods, Slot, WorkloadStatus};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::observation::Observation;
 use crate::sim::processes::hosts::Hosts;
 use vitrine_collections::OrderBy;
@@ -49,7 +50,7 @@ fn status_of(slot: &Slot, pod: &Pod) -> PodStatus {
         ContainerStatus {
             name: container.name.clone(),
             image: container.image.clone(),
-            node: run.node,
+            node: run.node.map(|it| it.0),
             is_running: matches!(run.state, State::Running(_)),
             is_ready: if at < pod.first_main() { run.state == State::Ended } else { run.is_ready() },
             restarts: run.restarts,
@@ -111,13 +112,13 @@ impl Pods {
         pods
     }
 
-    pub fn pod_of(&self, node: u32) -> Option<PodStatus> {
+    pub fn pod_of(&self, node: NodeId) -> Option<PodStatus> {
         let cluster = self.cluster.as_ref()?;
         let slot = &cluster.slots[cluster.slot_of_node(node)?];
         Some(status_of(slot, slot.pod.as_ref()?))
     }
 
-    pub fn workload_of(&self, node: u32) -> Option<(&Workload, &str)> {
+    pub fn workload_of(&self, node: NodeId) -> Option<(&Workload, &str)> {
         let cluster = self.cluster.as_ref()?;
         let slot = &cluster.slots[cluster.slot_of_node(node)?];
         Some((cluster.manifest.workload(&slot.workload)?, &slot.nodes.iter().find(|it| it.1 == node)?.0))

@@ -14,6 +14,7 @@ use crate::persist::crc64::crc64;
 use crate::sim::compat::marks;
 use crate::sim::compat::sentinels::CONF_MARK;
 use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::End;
 use std::rc::Rc;
@@ -70,16 +71,16 @@ fn as_file(path: &str, len: u64, read: impl FnOnce() -> Option<Vec<u8>>) -> File
 }
 
 impl Cluster {
-    fn slot_nodes(&self, slot: usize) -> Vec<u32> {
+    fn slot_nodes(&self, slot: usize) -> Vec<NodeId> {
         self.slots[slot].nodes.iter().map(|it| it.1).collect()
     }
 
     /// The files on the disks of a pod, by location: the node, the path there, and the length.
-    fn stored_files(&self, hosts: &Hosts, slot: usize) -> OrdMap<String, (u32, String, u64)> {
+    fn stored_files(&self, hosts: &Hosts, slot: usize) -> OrdMap<String, (NodeId, String, u64)> {
         let mut files = OrdMap::new();
         for node in self.slot_nodes(slot) {
             let folder = data_folder(hosts, node);
-            for (path, len) in hosts.procs[node as usize].disk.lengths() {
+            for (path, len) in hosts.procs[node].disk.lengths() {
                 let is_location = [CLAIMS, HOST, EMPTY_DIRS].iter().any(|root| inside(path, root).is_some());
                 let location = match folder.as_ref().filter(|_| !path.starts_with('/')) {
                     Some(folder) => format!("{folder}/{path}"),
@@ -140,11 +141,11 @@ impl Cluster {
 }
 
 impl Kubernetes<'_> {
-    fn set_links(&mut self, node: u32, links: &[Link]) {
+    fn set_links(&mut self, node: NodeId, links: &[Link]) {
         if links_of(self.hosts(), node) != links {
             let text: String =
                 links.iter().map(|it| format!("{}\t{}\t{}\n", it.path, it.location, it.checksum)).collect();
-            self.hosts_mut().procs[node as usize].disk.preload(LINKS_PATH, text.as_bytes());
+            self.hosts_mut().procs[node].disk.preload(LINKS_PATH, text.as_bytes());
             self.hosts_mut().collect_changes(node);
         }
     }
@@ -156,14 +157,13 @@ impl Kubernetes<'_> {
 
     fn read_location(&mut self, slot: Option<usize>, location: &str) -> Option<Vec<u8>> {
         let stored = slot.and_then(|slot| self.cluster().stored_files(self.hosts(), slot).remove(location));
-        let stored =
-            stored.and_then(|(node, path, _)| self.hosts().procs[node as usize].disk.read_file(&path));
+        let stored = stored.and_then(|(node, path, _)| self.hosts().procs[node].disk.read_file(&path));
         stored.or_else(|| self.memory_of(slot).get(location).map(|bytes| bytes.to_vec()))
     }
 
     fn write_location(&mut self, slot: Option<usize>, location: &str, bytes: &[u8]) {
         let nodes = slot.map(|slot| self.cluster().slot_nodes(slot)).unwrap_or_default();
-        let linked = |&node: &u32| {
+        let linked = |&node: &NodeId| {
             Some((node, inside(location, &data_folder(self.hosts(), node)?)?.get(1..)?.to_owned()))
         };
         let is_durable = inside(location, CONTAINERS).or(inside(location, MEMORY)).is_none();
@@ -198,8 +198,7 @@ impl Kubernetes<'_> {
         for node in self.cluster().slot_nodes(slot) {
             let mut links = links_of(self.hosts(), node);
             for link in links.iter_mut().filter(|link| !link.path.is_empty()) {
-                let Some(text) =
-                    self.hosts().procs[node as usize].disk.read_file(&link.path).map(|it| unmarked(&it))
+                let Some(text) = self.hosts().procs[node].disk.read_file(&link.path).map(|it| unmarked(&it))
                 else {
                     continue;
                 };
@@ -221,10 +220,7 @@ impl Kubernetes<'_> {
         self.sync_links(slot);
         all = self.cluster().slots[slot].memory.iter().map(in_memory).collect();
         for (location, (node, path, len)) in self.cluster().stored_files(self.hosts(), slot) {
-            all.insert(
-                location,
-                as_file(&path, len, || self.hosts().procs[node as usize].disk.read_file(&path)),
-            );
+            all.insert(location, as_file(&path, len, || self.hosts().procs[node].disk.read_file(&path)));
         }
         let (mut files, Some(pod)) = (Files::default(), self.pod(slot)) else { return Files::default() };
         let mut mount =
@@ -306,14 +302,14 @@ impl Kubernetes<'_> {
     pub(super) fn mount_for_server(
         &mut self,
         place: Place,
-        node: u32,
+        node: NodeId,
         conf: &str,
         conf_path: Option<&str>,
         folder: &str,
     ) {
         let slot = place.0;
         self.unlink_files(slot, node);
-        let data_is_own = self.hosts().procs[node as usize].kind.holds_data();
+        let data_is_own = self.hosts().procs[node].kind.holds_data();
         let data = self.cluster().locate(Some(place), folder).map(|it| it.0).filter(|_| data_is_own);
         let mut links: Vec<Link> =
             data.iter().map(|it| Link { path: String::new(), location: it.clone(), checksum: 0 }).collect();
@@ -357,7 +353,7 @@ impl Kubernetes<'_> {
         self.set_links(node, &links);
     }
 
-    fn unlink_files(&mut self, slot: usize, node: u32) {
+    fn unlink_files(&mut self, slot: usize, node: NodeId) {
         self.sync_links(slot);
         let mut links = links_of(self.hosts(), node);
         links.retain(|link| link.path.is_empty());
@@ -433,8 +429,8 @@ impl Kubernetes<'_> {
     }
 }
 
-fn links_of(hosts: &Hosts, node: u32) -> Vec<Link> {
-    let text = hosts.procs[node as usize].disk.read_file(LINKS_PATH).unwrap_or_default();
+fn links_of(hosts: &Hosts, node: NodeId) -> Vec<Link> {
+    let text = hosts.procs[node].disk.read_file(LINKS_PATH).unwrap_or_default();
     let link = |line: &str| {
         let [path, location, checksum] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
         Some(Link { path: path.to_owned(), location: location.to_owned(), checksum: checksum.parse().ok()? })
@@ -442,6 +438,6 @@ fn links_of(hosts: &Hosts, node: u32) -> Vec<Link> {
     String::from_utf8_lossy(&text).lines().filter_map(link).collect()
 }
 
-pub(super) fn data_folder(hosts: &Hosts, node: u32) -> Option<String> {
+pub(super) fn data_folder(hosts: &Hosts, node: NodeId) -> Option<String> {
     links_of(hosts, node).into_iter().find(|link| link.path.is_empty()).map(|link| link.location)
 }

@@ -4,13 +4,14 @@ use super::partition::sides;
 use crate::sim::model::fault::effect::{Effect, Ending};
 use crate::sim::model::fault::limits::JUMP_US_MAX;
 use crate::sim::model::fault::{ANY_HOST, FaultKind, Link};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::op::Op;
 use crate::sim::processes::hosts::Hosts;
 use vitrine_collections::OrdSet;
 
 /// Whether a fault can begin; gives the node that it is about.
-pub(crate) fn check_fault(hosts: &Hosts, fault: &FaultKind) -> Result<Option<u32>, String> {
+pub(crate) fn check_fault(hosts: &Hosts, fault: &FaultKind) -> Result<Option<NodeId>, String> {
     if let Some(dns) = fault.as_dns() {
         // That may be a removed node.
         [dns.name, dns.host]
@@ -48,35 +49,35 @@ pub(crate) fn check_link(hosts: &Hosts, link: &Link) -> Result<(), String> {
 }
 
 /// A node whose process is there, running or paused.
-pub(super) fn with_process(hosts: &Hosts, name: &str) -> Result<u32, String> {
+pub(super) fn with_process(hosts: &Hosts, name: &str) -> Result<NodeId, String> {
     let index = hosts.node_named(name)?;
-    if hosts.procs[index as usize].life.has_process() {
+    if hosts.procs[index].life.has_process() {
         return Ok(index);
     }
     Err(format!("{name} is down; start it first"))
 }
 
-pub(crate) fn without_process(hosts: &Hosts, name: &str) -> Result<u32, String> {
+pub(crate) fn without_process(hosts: &Hosts, name: &str) -> Result<NodeId, String> {
     let index = hosts.node_named(name)?;
-    if !hosts.procs[index as usize].life.has_process() {
+    if !hosts.procs[index].life.has_process() {
         return Ok(index);
     }
     Err(format!("{name} is running; stop it first"))
 }
 
 /// A node whose host has power.
-pub(super) fn with_power(hosts: &Hosts, name: &str) -> Result<u32, String> {
+pub(super) fn with_power(hosts: &Hosts, name: &str) -> Result<NodeId, String> {
     let index = hosts.node_named(name)?;
-    if hosts.procs[index as usize].life == Life::PowerLost {
+    if hosts.procs[index].life == Life::PowerLost {
         return Err(format!("{name} already has no power; start it first"));
     }
     Ok(index)
 }
 
 /// A node whose wall clock can be set by this.
-pub(super) fn can_jump(hosts: &Hosts, name: &str, by_us: i64) -> Result<u32, String> {
+pub(super) fn can_jump(hosts: &Hosts, name: &str, by_us: i64) -> Result<NodeId, String> {
     let index = hosts.node_named(name)?;
-    let shown = hosts.procs[index as usize].clock.now(hosts.s.now_us).wall_us;
+    let shown = hosts.procs[index].clock.now(hosts.s.now_us).wall_us;
     if by_us == 0 || by_us.unsigned_abs() > JUMP_US_MAX {
         return Err("a clock must jump by more than 0 s and at most a hundred years".into());
     }

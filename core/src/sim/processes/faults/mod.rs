@@ -12,7 +12,8 @@ use crate::sim::machines::net::rules::Rule;
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::fault::declare::Place;
 use crate::sim::model::fault::effect::{Begun, ClockTrouble, DiskTrouble, LinkEffect};
-use crate::sim::model::fault::{ANY_HOST, Direction, DnsTrouble, FaultKind, Link, Scope, Shape};
+use crate::sim::model::fault::{ANY_HOST, Direction, DnsTrouble, FAULTS_MAX, FaultKind, Link, Scope, Shape};
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use partition::sides;
 use serde::Serialize;
@@ -153,7 +154,7 @@ pub(crate) fn activate(hosts: &mut Hosts, fault: &mut FaultKind, for_us: Option<
     let (number, since_us) = (hosts.faults.last, hosts.s.now_us);
     let until_us = for_us.map(|us| since_us.saturating_add(us));
     let disk_used_bytes = match fault.place() {
-        Place::Disk(node) => hosts.node_index(node).map_or(0, |i| hosts.procs[i as usize].disk.used()),
+        Place::Disk(node) => hosts.node_index(node).map_or(0, |i| hosts.procs[i].disk.used()),
         _ => 0,
     };
     let is_stale = matches!(fault, FaultKind::Dns { trouble: DnsTrouble::Stale, .. });
@@ -172,6 +173,7 @@ pub(crate) fn activate(hosts: &mut Hosts, fault: &mut FaultKind, for_us: Option<
         active.groups = sides(hosts, shape).unwrap_or_default();
     }
     hosts.faults.active.push(active);
+    debug_assert!(hosts.faults.len() <= FAULTS_MAX, "an operation is validated before it is executed");
     if let Some(at) = until_us {
         hosts.s.at(at, Ev::FaultOver { fault: number });
     }
@@ -192,13 +194,13 @@ pub(crate) fn canonical(hosts: &Hosts, scope: Scope) -> Scope {
 }
 
 /// Drops the faults that took a node down, without starting it.
-pub(crate) fn forget_downtime(hosts: &mut Hosts, index: u32) {
-    hosts.faults.take(|f| f.takes_down(&hosts.procs[index as usize].name));
+pub(crate) fn forget_downtime(hosts: &mut Hosts, index: NodeId) {
+    hosts.faults.take(|f| f.takes_down(&hosts.procs[index].name));
 }
 
-pub(crate) fn recompute_clock(hosts: &mut Hosts, index: u32) {
+pub(crate) fn recompute_clock(hosts: &mut Hosts, index: NodeId) {
     let now = hosts.s.now_us;
-    let process = &mut hosts.procs[index as usize];
+    let process = &mut hosts.procs[index];
     let mut trouble = ClockTrouble::default();
     for active in hosts.faults.of_node(&process.name) {
         active.fault.add_to_clock(&mut trouble);
@@ -210,9 +212,9 @@ pub(crate) fn recompute_clock(hosts: &mut Hosts, index: u32) {
     hosts.set_timer(index);
 }
 
-pub(crate) fn recompute_disk(hosts: &mut Hosts, index: u32) {
+pub(crate) fn recompute_disk(hosts: &mut Hosts, index: NodeId) {
     let now = hosts.s.now_us;
-    let process = &mut hosts.procs[index as usize];
+    let process = &mut hosts.procs[index];
     let mut trouble = DiskTrouble::default();
     let old = std::mem::take(&mut process.disk.trouble);
     for active in hosts.faults.of_node(&process.name) {

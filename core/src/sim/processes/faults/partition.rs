@@ -2,6 +2,7 @@
 
 use super::Active;
 use crate::sim::model::fault::Shape;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use vitrine_collections::{OrdMap, OrdSet};
 
@@ -28,7 +29,7 @@ fn masters(hosts: &Hosts) -> Vec<u32> {
 /// # Errors
 /// Why there is no such partition here.
 pub(crate) fn sides(hosts: &Hosts, shape: &Shape) -> Result<Vec<Vec<u32>>, String> {
-    let all: Vec<u32> = hosts.present().map(|(node, _)| node).collect();
+    let all: Vec<u32> = hosts.present().map(|(node, _)| node.0).collect();
     if all.len() < 2 && !matches!(shape, Shape::Groups { .. } | Shape::OneWay { .. }) {
         return Err("a single node cannot be partitioned; name groups of hosts".into());
     }
@@ -60,12 +61,12 @@ pub(crate) fn sides(hosts: &Hosts, shape: &Shape) -> Result<Vec<Vec<u32>>, Strin
         Shape::Bridge { node } => {
             let between = match node {
                 Some(name) => hosts.node_named(name)?,
-                None => all[all.len() - 1],
+                None => NodeId(all[all.len() - 1]),
             };
             if all.len() < 3 {
                 return Err("a bridge needs a node on each side, so at least three nodes".into());
             }
-            every_second(rest(&[between]))
+            every_second(rest(&[between.0]))
         }
     };
     Ok(groups)
@@ -89,7 +90,7 @@ fn named_groups(hosts: &Hosts, groups: &[Vec<String>]) -> Result<Vec<Vec<u32>>, 
         found.push(members);
     }
     if found.len() == 1 {
-        found.push(hosts.present().map(|(node, _)| node).filter(|n| !seen.contains(n)).collect());
+        found.push(hosts.present().map(|(node, _)| node.0).filter(|n| !seen.contains(n)).collect());
     }
     if found.iter().filter(|group| !group.is_empty()).count() < 2 {
         return Err("a partition needs at least two groups with a host in each; add one".into());

@@ -8,6 +8,7 @@ pub use view::{MemoryEvent, MemoryEventKind, MemoryView};
 
 use crate::host::LogLevel;
 use crate::node::{Footprint, Kernel};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::{ABORT_EXIT_CODE, OOM_EXIT_CODE};
 use crate::sim::model::machine::{Host, Machine, Overcommit};
 use crate::sim::processes::hosts::Hosts;
@@ -74,8 +75,8 @@ pub(crate) enum Victim {
 }
 
 /// Tells a running server about its kernel. One that `has_started` just now logs its warnings.
-pub(crate) fn update_kernel(hosts: &mut Hosts, index: u32, has_started: bool) {
-    let process = &mut hosts.procs[index as usize];
+pub(crate) fn update_kernel(hosts: &mut Hosts, index: NodeId, has_started: bool) {
+    let process = &mut hosts.procs[index];
     let kernel = kernel_of(&process.machine);
     if matches!(process.program, Some(Running::Redis(_)))
         && let Some(node) = process.node_mut()
@@ -88,13 +89,13 @@ pub(crate) fn update_kernel(hosts: &mut Hosts, index: u32, has_started: bool) {
 }
 
 /// After a turn of a server on a host with settings: records a failed fork, and enforces the limits.
-pub(crate) fn check_memory(hosts: &mut Hosts, index: u32, host: Host) -> Option<Victim> {
-    let process = &mut hosts.procs[index as usize];
+pub(crate) fn check_memory(hosts: &mut Hosts, index: NodeId, host: Host) -> Option<Victim> {
+    let process = &mut hosts.procs[index];
     if let Some(fork) = process.node_mut().and_then(|node| node.take_failed_fork()) {
         let event = view::Cause { host, child: Some(fork.kind), needed_bytes: fork.used_bytes };
         record_memory_event(hosts, index, MemoryEventKind::ForkFailed, &event);
     }
-    let process = &mut hosts.procs[index as usize];
+    let process = &mut hosts.procs[index];
     if hosts.s.now_us < process.memory.next_check_us {
         return None;
     }
@@ -120,14 +121,14 @@ pub(crate) fn check_memory(hosts: &mut Hosts, index: u32, host: Host) -> Option<
     Some(run_oom_killer(hosts, index, host, limit, &footprint))
 }
 
-fn run_oom_killer(hosts: &mut Hosts, index: u32, host: Host, limit: u64, footprint: &Footprint) -> Victim {
+fn run_oom_killer(hosts: &mut Hosts, index: NodeId, host: Host, limit: u64, footprint: &Footprint) -> Victim {
     let own = footprint.data + footprint.buffers;
     let own_badness = badness(own, footprint.score_adj, limit);
     let victim =
         footprint.child.filter(|child| badness(child.resident, child.score_adj, limit) > own_badness);
     let (kind, pid, resident, score_adj) = match victim {
         Some(child) => (MemoryEventKind::ChildKilled, child.pid, child.resident, child.score_adj),
-        None => (MemoryEventKind::ServerKilled, hosts.procs[index as usize].pid, own, footprint.score_adj),
+        None => (MemoryEventKind::ServerKilled, hosts.procs[index].pid, own, footprint.score_adj),
     };
     let (child, needed_bytes) = (footprint.child.map(|child| child.kind), own + footprint.copied);
     record_memory_event(hosts, index, kind, &view::Cause { host, child, needed_bytes });
@@ -137,7 +138,7 @@ fn run_oom_killer(hosts: &mut Hosts, index: u32, host: Host, limit: u64, footpri
         resident / 1024
     );
     log_cause(hosts, index, text);
-    match hosts.procs[index as usize].node_mut().filter(|_| victim.is_some()) {
+    match hosts.procs[index].node_mut().filter(|_| victim.is_some()) {
         Some(node) => {
             node.kill_child();
             Victim::Child
@@ -147,7 +148,7 @@ fn run_oom_killer(hosts: &mut Hosts, index: u32, host: Host, limit: u64, footpri
 }
 
 /// Logs a line, and makes it the cause of what follows in the trace.
-fn log_cause(hosts: &mut Hosts, index: u32, text: String) {
+fn log_cause(hosts: &mut Hosts, index: NodeId, text: String) {
     hosts.s.trace.cause = 0;
     hosts.log(index, LogLevel::Warning, text);
     hosts.s.trace.cause = hosts.s.trace.last_id();

@@ -1,6 +1,7 @@
 //! A host's memory as the page and the audit see it, and the explanation of what went wrong.
 
 use crate::node::{ChildKind, Node};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::{Host, Overcommit};
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::size::Sizes;
@@ -130,7 +131,7 @@ impl Cause {
 }
 
 pub(crate) fn memory_view(hosts: &Hosts, sizes: &Sizes, node: &str) -> Option<MemoryView> {
-    let process = &hosts.procs[hosts.node_index(node)? as usize];
+    let process = &hosts.procs[hosts.node_index(node)?];
     let machine = process.machine;
     if !process.kind.holds_data() || (machine.host.is_none() && !sizes.has_declared_size()) {
         return None;
@@ -149,8 +150,8 @@ pub(crate) fn memory_view(hosts: &Hosts, sizes: &Sizes, node: &str) -> Option<Me
     Some(view)
 }
 
-pub(crate) fn memory_trouble(hosts: &Hosts, node: u32) -> Option<&MemoryEvent> {
-    let process = hosts.procs.get(node as usize)?;
+pub(crate) fn memory_trouble(hosts: &Hosts, node: NodeId) -> Option<&MemoryEvent> {
+    let process = hosts.process(node)?;
     process.memory.last.as_ref().filter(|event| match event.kind {
         MemoryEventKind::ServerKilled | MemoryEventKind::AllocationFailed => {
             process.life.memory_words().is_some()
@@ -161,8 +162,8 @@ pub(crate) fn memory_trouble(hosts: &Hosts, node: u32) -> Option<&MemoryEvent> {
     })
 }
 
-pub(super) fn record_memory_event(hosts: &mut Hosts, index: u32, kind: MemoryEventKind, cause: &Cause) {
-    let process = &mut hosts.procs[index as usize];
+pub(super) fn record_memory_event(hosts: &mut Hosts, index: NodeId, kind: MemoryEventKind, cause: &Cause) {
+    let process = &mut hosts.procs[index];
     let (text, remedy) = cause.explain(&process.name, kind);
     process.memory.last = Some(MemoryEvent {
         at_us: hosts.s.now_us,

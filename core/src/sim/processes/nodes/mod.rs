@@ -9,6 +9,7 @@ use crate::config::Config;
 use crate::sim::compat::marks::{Mark, own_conf};
 use crate::sim::compat::versions::marked;
 use crate::sim::model::deployment::is_shared;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::MachinePart;
 use crate::sim::model::op::NewNode;
 use crate::sim::model::program::ProgramKind;
@@ -19,7 +20,7 @@ use core::net::Ipv4Addr;
 pub(crate) const NO_ADDRESS: &str = "0.0.0.0";
 
 /// The node whose configuration a new one copies; none if it has its own.
-pub(crate) fn model_of(hosts: &Hosts, new: &NewNode) -> Result<Option<u32>, String> {
+pub(crate) fn model_of(hosts: &Hosts, new: &NewNode) -> Result<Option<NodeId>, String> {
     match (&new.like, own_conf(new.conf.as_deref())) {
         (Some(like), _) => hosts.node_named(like).map(Some),
         (None, Some(_)) => Ok(None),
@@ -30,14 +31,11 @@ pub(crate) fn model_of(hosts: &Hosts, new: &NewNode) -> Result<Option<u32>, Stri
     }
 }
 
-pub(crate) fn conf_of_new(hosts: &Hosts, new: &NewNode, model: Option<u32>) -> String {
+pub(crate) fn conf_of_new(hosts: &Hosts, new: &NewNode, model: Option<NodeId>) -> String {
     let mut conf = model.map_or_else(String::new, |model| {
         let numbers = like::Numbers {
-            port: (
-                hosts.procs[model as usize].port,
-                new.port.unwrap_or_else(|| free_port(hosts, new, model)),
-            ),
-            node: (model + 1, hosts.procs.len() as u32 + 1),
+            port: (hosts.procs[model].port, new.port.unwrap_or_else(|| free_port(hosts, new, model))),
+            node: (model.0 + 1, hosts.procs.len() as u32 + 1),
         };
         // A new node has no data.
         let conf = Mark::Machine(MachinePart::Size).strip(&hosts.conf_on_disk(model));
@@ -68,8 +66,8 @@ fn on_usual_version(hosts: &Hosts, conf: String) -> String {
 }
 
 /// The port that all nodes of a kind have, each on its own machine; otherwise the one after the highest.
-fn free_port(hosts: &Hosts, new: &NewNode, model: u32) -> u16 {
-    let model = &hosts.procs[model as usize];
+fn free_port(hosts: &Hosts, new: &NewNode, model: NodeId) -> u16 {
+    let model = &hosts.procs[model];
     let alike = || hosts.present().map(|(_, process)| process).filter(|process| process.kind == model.kind);
     let shares_machine = match &new.ip {
         Some(ip) => alike().any(|process| process.ip == *ip),
@@ -82,9 +80,9 @@ fn free_port(hosts: &Hosts, new: &NewNode, model: u32) -> u16 {
 }
 
 /// The machine of all, if they run on loopback; otherwise the first free address after those of the nodes.
-pub(crate) fn free_address(hosts: &Hosts, model: Option<u32>) -> String {
+pub(crate) fn free_address(hosts: &Hosts, model: Option<NodeId>) -> String {
     let mut ips = hosts.procs.iter().map(|process| &process.ip).filter(|ip| *ip != NO_ADDRESS);
-    let like = model.map(|model| &hosts.procs[model as usize].ip).or(ips.clone().next());
+    let like = model.map(|model| &hosts.procs[model].ip).or(ips.clone().next());
     if let Some(loopback) = like.filter(|ip| is_shared(ip)) {
         return loopback.clone();
     }
@@ -96,9 +94,9 @@ pub(crate) fn free_address(hosts: &Hosts, model: Option<u32>) -> String {
 }
 
 /// The `aclfile` that a node's configuration names, without which a copy of it does not start.
-pub(crate) fn acl_file_of(hosts: &Hosts, node: u32) -> Option<(String, Vec<u8>)> {
+pub(crate) fn acl_file_of(hosts: &Hosts, node: NodeId) -> Option<(String, Vec<u8>)> {
     let path = config_of(&hosts.conf_on_disk(node)).ok()?.aclfile;
-    let bytes = hosts.procs[node as usize].disk.read_file(&path)?;
+    let bytes = hosts.procs[node].disk.read_file(&path)?;
     Some((path, bytes))
 }
 

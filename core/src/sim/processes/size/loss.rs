@@ -2,6 +2,7 @@
 
 use super::{Member, Sizes};
 use crate::node::Node;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::named_masters;
 use crate::sim::processes::process::Process;
@@ -53,20 +54,20 @@ impl Sizes {
     fn sized_shards<'a>(&'a self, hosts: &'a Hosts) -> OrdMap<u32, Vec<Entry<'a>>> {
         let mut shards: OrdMap<u32, Vec<_>> = OrdMap::new();
         for (index, process) in hosts.present() {
-            if let Some(member) = self.members.get(index as usize) {
-                shards.entry(member.shard).or_default().push((index, process, member));
+            if let Some(member) = self.members.get(index.0 as usize) {
+                shards.entry(member.shard).or_default().push((index.0, process, member));
             }
         }
         shards
     }
 
     /// Returns true if the keys of a node are those that count for its shard.
-    pub(super) fn serves_its_shard_alone(&self, hosts: &Hosts, node: u32) -> bool {
+    pub(super) fn serves_its_shard_alone(&self, hosts: &Hosts, node: NodeId) -> bool {
         let named = named_masters::serving(&hosts.procs);
         self.sized_shards(hosts).values().any(|shard| {
             let masters = masters_of(shard, &named);
             // The masters of a cluster serve different slots.
-            masters.iter().any(|it| it.0 == node && (masters.len() == 1 || it.1.config().cluster_enabled))
+            masters.iter().any(|it| it.0 == node.0 && (masters.len() == 1 || it.1.config().cluster_enabled))
         })
     }
 

@@ -13,6 +13,7 @@ use crate::node::scale::Surroundings;
 use crate::persist::ballast::Ballast;
 use crate::sim::machines::disk::Completion;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::Size;
 use crate::sim::processes::conf::MarkChange;
 use crate::sim::processes::hosts::Hosts;
@@ -62,19 +63,19 @@ impl Sizes {
         !self.members.is_empty()
     }
 
-    fn member(&mut self, index: u32) -> &mut Member {
+    fn member(&mut self, index: NodeId) -> &mut Member {
         let members = &mut self.members;
-        while members.len() <= index as usize {
+        while members.len() <= index.0 as usize {
             members.push(Member { shard: members.len() as u32, ..Member::default() });
         }
-        &mut members[index as usize]
+        &mut members[index.0 as usize]
     }
 
     /// Takes the sizes of the setup, before any node starts.
     pub fn begin(&mut self, hosts: &mut Hosts) {
         let due = if hosts.setup.start_us == 0 { Due::Begin } else { Due::Count };
-        for index in 0..hosts.procs.len() as u32 {
-            if hosts.procs[index as usize].machine.size.is_some() {
+        for index in hosts.ids() {
+            if hosts.procs[index].machine.size.is_some() {
                 self.member(index).due = Some(due);
             }
         }
@@ -83,18 +84,18 @@ impl Sizes {
         }
         hosts.procs.iter_mut().for_each(|process| process.disk.count_ballast());
         for shard in hosts.setup.clone().formation.iter().flat_map(|formation| &formation.shards) {
-            let nodes: Vec<u32> = shard.nodes.iter().filter_map(|name| hosts.node_index(name)).collect();
+            let nodes: Vec<NodeId> = shard.nodes.iter().filter_map(|name| hosts.node_index(name)).collect();
             nodes.iter().skip(1).for_each(|&replica| self.join_shard(hosts, replica, nodes[0]));
         }
     }
 
     /// A process has started. `is_untouched` says that the world has had no action yet.
-    pub fn on_start(&mut self, hosts: &mut Hosts, index: u32, is_untouched: bool) {
-        hosts.procs[index as usize].disk.count_ballast();
+    pub fn on_start(&mut self, hosts: &mut Hosts, index: NodeId, is_untouched: bool) {
+        hosts.procs[index].disk.count_ballast();
         let member = self.member(index);
         (member.is_linked, member.serves) = (false, false);
         update_surroundings(hosts, index);
-        let process = &mut hosts.procs[index as usize];
+        let process = &mut hosts.procs[index];
         if process.starts == 1 && is_untouched {
             let mut shards = hosts.setup.formation.iter().flat_map(|formation| &formation.shards);
             let is_planned = shards.any(|shard| shard.nodes.contains(&process.name));
@@ -106,27 +107,27 @@ impl Sizes {
     }
 
     /// A replica follows a master. What was declared for it and has not been done yet is for that master.
-    fn join_shard(&mut self, hosts: &mut Hosts, replica: u32, master: u32) {
+    fn join_shard(&mut self, hosts: &mut Hosts, replica: NodeId, master: NodeId) {
         let (due, of_master) = (self.member(replica).due.take(), *self.member(master));
         self.member(replica).shard = of_master.shard;
-        let has_size = hosts.procs[master as usize].machine.size.is_some();
+        let has_size = hosts.procs[master].machine.size.is_some();
         if due == Some(Due::Replace) || (due.is_some() && !has_size && !of_master.is_counted) {
-            copy_size(hosts, master, hosts.procs[replica as usize].machine.size);
+            copy_size(hosts, master, hosts.procs[replica].machine.size);
             self.member(master).due = due;
         }
-        copy_size(hosts, replica, hosts.procs[master as usize].machine.size);
+        copy_size(hosts, replica, hosts.procs[master].machine.size);
     }
 
     /// A node's declared size was `before`, and may be another one now. Returns the master that needs a turn to replace its sample.
-    pub fn on_change(&mut self, hosts: &mut Hosts, index: u32, before: Option<Size>) -> Option<u32> {
-        let size = hosts.procs[index as usize].machine.size;
+    pub fn on_change(&mut self, hosts: &mut Hosts, index: NodeId, before: Option<Size>) -> Option<NodeId> {
+        let size = hosts.procs[index].machine.size;
         if size == before {
             return None;
         }
         if !self.has_declared_size() {
-            (0..hosts.procs.len() as u32).for_each(|index| self.switch_on(hosts, index));
+            hosts.ids().for_each(|index| self.switch_on(hosts, index));
         }
-        let follows = hosts.procs[index as usize].node().and_then(|node| hosts.master_of(node));
+        let follows = hosts.procs[index].node().and_then(|node| hosts.master_of(node));
         let master = follows.unwrap_or(index);
         let data = |size: Option<Size>| size.map(|size| (size.bytes, size.keys));
         if data(size) != data(before) {
@@ -139,16 +140,16 @@ impl Sizes {
         self.member(master).due.map(|_| master)
     }
 
-    fn switch_on(&mut self, hosts: &mut Hosts, index: u32) {
+    fn switch_on(&mut self, hosts: &mut Hosts, index: NodeId) {
         self.member(index);
-        hosts.procs[index as usize].disk.count_ballast();
+        hosts.procs[index].disk.count_ballast();
         update_surroundings(hosts, index);
     }
 
     /// A node has its inputs, and its turn is about to end.
-    pub fn after_turn(&mut self, hosts: &mut Hosts, index: u32) {
+    pub fn after_turn(&mut self, hosts: &mut Hosts, index: NodeId) {
         let member = *self.member(index);
-        let Some(node) = hosts.procs[index as usize].node() else { return };
+        let Some(node) = hosts.procs[index].node() else { return };
         let (is_linked, follows) =
             (node.replication().link_up(), (!member.is_linked).then(|| hosts.master_of(node)));
         if let Some(master) = follows.flatten().filter(|_| is_linked) {
@@ -163,8 +164,8 @@ impl Sizes {
     }
 
     /// Does what is due, if the node is ready for it.
-    fn make_sample(&mut self, hosts: &mut Hosts, index: u32, due: Due) {
-        let process = &mut hosts.procs[index as usize];
+    fn make_sample(&mut self, hosts: &mut Hosts, index: NodeId, due: Due) {
+        let process = &mut hosts.procs[index];
         let (size, now) = (process.machine.size.unwrap_or_default(), process.clock.now(hosts.s.now_us));
         let Some(node) = process.node_mut().filter(|node| node.serves_data()) else { return };
         let before = node.sample_keys();
@@ -186,8 +187,8 @@ impl Sizes {
     }
 }
 
-fn update_surroundings(hosts: &mut Hosts, index: u32) {
-    let (process, net) = (&mut hosts.procs[index as usize], &hosts.setup.net);
+fn update_surroundings(hosts: &mut Hosts, index: NodeId) {
+    let (process, net) = (&mut hosts.procs[index], &hosts.setup.net);
     let around = Surroundings {
         write_bytes_per_s: process.machine.size.map_or(0, |size| size.write_bytes_per_s),
         net_bytes_per_s: net.bandwidth_bytes_per_s,
@@ -198,8 +199,8 @@ fn update_surroundings(hosts: &mut Hosts, index: u32) {
 }
 
 /// Gives a host its shard's size, and changes no data.
-fn copy_size(hosts: &mut Hosts, index: u32, size: Option<Size>) {
-    let process = &mut hosts.procs[index as usize];
+fn copy_size(hosts: &mut Hosts, index: NodeId, size: Option<Size>) {
+    let process = &mut hosts.procs[index];
     if std::mem::replace(&mut process.machine.size, size) != size {
         process.keep_marks(MarkChange::Incidental);
         hosts.collect_changes(index);
@@ -210,13 +211,13 @@ fn copy_size(hosts: &mut Hosts, index: u32, size: Option<Size>) {
 /// Hands a node's bytes to its kernel, and returns how many that took at once. Ballast counts only between servers.
 pub(crate) fn send_sized(
     hosts: &mut Hosts,
-    index: u32,
+    index: NodeId,
     id: ConnId,
     (conn, side): (ConnRef, usize),
     bytes: Vec<u8>,
 ) -> usize {
     let node = |host: u32| hosts.procs.get(host as usize)?.node();
-    let sender = node(index).filter(|node| node.sends_ballast_on(id));
+    let sender = node(index.0).filter(|node| node.sends_ballast_on(id));
     match sender.and(hosts.net.host_at(conn, 1 - side)).and_then(node).map(|peer| !peer.receives_at_once()) {
         Some(is_timed) => hosts.net.send_ballast(&mut hosts.s, conn, side, bytes, is_timed),
         None => hosts.net.send(&mut hosts.s, conn, side, bytes),
@@ -224,10 +225,10 @@ pub(crate) fn send_sized(
 }
 
 /// A disk operation is done. A node that is about to load a file learns its ballast, and how fast the disk is now.
-pub(crate) fn report_file_size(hosts: &mut Hosts, index: u32, done: &Completion) {
-    if done.op == "stat" && done.process == hosts.procs[index as usize].starts {
+pub(crate) fn report_file_size(hosts: &mut Hosts, index: NodeId, done: &Completion) {
+    if done.op == "stat" && done.process == hosts.procs[index].starts {
         update_surroundings(hosts, index);
-        let process = &mut hosts.procs[index as usize];
+        let process = &mut hosts.procs[index];
         let ballast = process.disk.ballast_of(&done.path).total();
         process.node_mut().into_iter().for_each(|node| node.expect_ballast(ballast));
     }

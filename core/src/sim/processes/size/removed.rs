@@ -3,6 +3,7 @@
 
 use super::Sizes;
 use super::loss::has_loaded;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
@@ -12,9 +13,9 @@ pub(super) type Removed = Rc<OrdMap<(u32, Vec<u8>), u64>>;
 
 impl Sizes {
     /// Counts what a node's turn has done to its sample.
-    pub(super) fn count_sample(&mut self, hosts: &mut Hosts, index: u32) {
-        let Some(node) = hosts.procs[index as usize].node_mut() else { return };
-        let member = &mut self.members[index as usize];
+    pub(super) fn count_sample(&mut self, hosts: &mut Hosts, index: NodeId) {
+        let Some(node) = hosts.procs[index].node_mut() else { return };
+        let member = &mut self.members[index.0 as usize];
         for (name, keys) in node.take_removed_sample_keys() {
             // MOVE removes a key from only one database.
             if !node.has_sample_key(&name)
@@ -37,10 +38,10 @@ impl Sizes {
     }
 
     /// Forgets the removal of each key that a node has. Returns how many keys those stand for.
-    pub(super) fn forget_removed_keys(&mut self, hosts: &Hosts, index: u32) -> u64 {
-        let process = &hosts.procs[index as usize];
+    pub(super) fn forget_removed_keys(&mut self, hosts: &Hosts, index: NodeId) -> u64 {
+        let process = &hosts.procs[index];
         let Some(node) = process.node() else { return 0 };
-        let member = &mut self.members[index as usize];
+        let member = &mut self.members[index.0 as usize];
         member.may_have_removed_keys = false;
         let takes_any = node.config().cluster_enabled || process.machine.size.is_none();
         let is_back = |(shard, name): &(u32, Vec<u8>)| {

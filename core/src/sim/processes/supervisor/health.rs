@@ -5,6 +5,7 @@ use crate::host::NetError;
 use crate::resp::{Decoder, Value, encode_command};
 use crate::sim::machines::net::{Notice, Owner};
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::HealthCheck;
 use crate::sim::model::observation::SupervisorEvent;
 use crate::sim::processes::hosts::Hosts;
@@ -35,14 +36,14 @@ pub(super) struct Checks {
     record: u64,
 }
 
-fn checks_of(hosts: &mut Hosts, index: u32) -> Option<&mut Checks> {
+fn checks_of(hosts: &mut Hosts, index: NodeId) -> Option<&mut Checks> {
     state_of(hosts, index).checks.as_deref_mut()
 }
 
 /// Starts over with the health check that a node has now, if its process is there.
-pub(super) fn begin_checks(hosts: &mut Hosts, index: u32) {
+pub(super) fn begin_checks(hosts: &mut Hosts, index: NodeId) {
     close_probe(hosts, index);
-    let (now_us, is_there) = (hosts.s.now_us, hosts.procs[index as usize].life.has_process());
+    let (now_us, is_there) = (hosts.s.now_us, hosts.procs[index].life.has_process());
     let settings = supervisor_of(hosts, index).and_then(|it| it.check).filter(|_| is_there);
     state_of(hosts, index).checks = settings.map(|settings| {
         let (health, due_us) = (Health::Starting, now_us + settings.every_us);
@@ -50,14 +51,14 @@ pub(super) fn begin_checks(hosts: &mut Hosts, index: u32) {
     });
 }
 
-fn close_probe(hosts: &mut Hosts, index: u32) {
+fn close_probe(hosts: &mut Hosts, index: NodeId) {
     if let Some(probe) = checks_of(hosts, index).and_then(|checks| checks.probe.take()) {
         hosts.net.close(&mut hosts.s, probe.conn, 0, false);
     }
 }
 
 /// Begins the next check, or ends the running one after its timeout.
-pub(super) fn advance_check(hosts: &mut Hosts, index: u32) -> Option<Order> {
+pub(super) fn advance_check(hosts: &mut Hosts, index: NodeId) -> Option<Order> {
     let checks = checks_of(hosts, index)?;
     let settings = checks.settings;
     if checks.probe.is_some() {
@@ -69,8 +70,8 @@ pub(super) fn advance_check(hosts: &mut Hosts, index: u32) -> Option<Order> {
         encode_command(&mut bytes, &[&b"AUTH"[..], password]);
     }
     encode_command(&mut bytes, &[b"PING"]);
-    let process = &hosts.procs[index as usize];
-    let conn = hosts.net.connect(&mut hosts.s, index, Owner::HealthCheck, &process.ip, process.port);
+    let process = &hosts.procs[index];
+    let conn = hosts.net.connect(&mut hosts.s, index.0, Owner::HealthCheck, &process.ip, process.port);
     hosts.net.send(&mut hosts.s, conn, 0, bytes);
     let due_us = hosts.s.now_us + settings.timeout_us;
     if let Some(checks) = checks_of(hosts, index) {
@@ -80,12 +81,12 @@ pub(super) fn advance_check(hosts: &mut Hosts, index: u32) -> Option<Order> {
     None
 }
 
-fn password_for_check(hosts: &Hosts, index: u32) -> Option<Vec<u8>> {
+fn password_for_check(hosts: &Hosts, index: NodeId) -> Option<Vec<u8>> {
     hosts.node_at(index).or_else(|| hosts.sentinel_node(index))?.config().requirepass.clone()
 }
 
 /// Passes a notice to the running check. Returns its outcome, once it has one.
-pub(crate) fn check_outcome(hosts: &mut Hosts, index: u32, notice: &Notice) -> Option<Result<(), String>> {
+pub(crate) fn check_outcome(hosts: &mut Hosts, index: NodeId, notice: &Notice) -> Option<Result<(), String>> {
     let Some(Checks { settings, probe: Some(probe), .. }) = checks_of(hosts, index) else { return None };
     match notice {
         Notice::Data(bytes) => probe.take(bytes).map(|reply| judge(settings, &reply)),
@@ -95,7 +96,7 @@ pub(crate) fn check_outcome(hosts: &mut Hosts, index: u32, notice: &Notice) -> O
     }
 }
 
-pub(crate) fn end_check(hosts: &mut Hosts, index: u32, outcome: Result<(), String>) -> Option<Order> {
+pub(crate) fn end_check(hosts: &mut Hosts, index: NodeId, outcome: Result<(), String>) -> Option<Order> {
     close_probe(hosts, index);
     let (now_us, started_us) = (hosts.s.now_us, state_of(hosts, index).started_us);
     let checks = checks_of(hosts, index)?;
@@ -116,7 +117,7 @@ pub(crate) fn end_check(hosts: &mut Hosts, index: u32, outcome: Result<(), Strin
     }
 }
 
-fn count_failure(hosts: &mut Hosts, index: u32, why: &str) -> Option<Order> {
+fn count_failure(hosts: &mut Hosts, index: NodeId, why: &str) -> Option<Order> {
     let checks = checks_of(hosts, index)?;
     checks.failed = checks.failed.saturating_add(1);
     let (failed, settings, before) = (checks.failed, checks.settings, checks.record);

@@ -12,6 +12,7 @@ pub use view::{Health, SupervisorView};
 
 use crate::sim::machines::queue::Ev;
 use crate::sim::model::fault::FaultKind;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::machine::{RestartPolicy, Supervisor};
 use crate::sim::model::observation::{Observation, SupervisorEvent};
@@ -102,15 +103,15 @@ fn restarts_after(policy: RestartPolicy, code: i32) -> bool {
     policy == RestartPolicy::Always || (policy == RestartPolicy::OnFailure && code != 0)
 }
 
-pub(crate) fn supervisor_of(hosts: &Hosts, index: u32) -> Option<Supervisor> {
-    hosts.procs[index as usize].machine.supervisor
+pub(crate) fn supervisor_of(hosts: &Hosts, index: NodeId) -> Option<Supervisor> {
+    hosts.procs[index].machine.supervisor
 }
 
-fn state_of(hosts: &mut Hosts, index: u32) -> &mut Supervision {
-    &mut hosts.procs[index as usize].supervision
+fn state_of(hosts: &mut Hosts, index: NodeId) -> &mut Supervision {
+    &mut hosts.procs[index].supervision
 }
 
-pub(crate) fn set_timer(hosts: &mut Hosts, index: u32) {
+pub(crate) fn set_timer(hosts: &mut Hosts, index: NodeId) {
     let state = state_of(hosts, index);
     let due_us = state.due_us();
     if let Some(at_us) = due_us.filter(|_| state.timer_us != due_us) {
@@ -120,7 +121,7 @@ pub(crate) fn set_timer(hosts: &mut Hosts, index: u32) {
 }
 
 /// Does what is due first.
-pub(crate) fn on_timer(hosts: &mut Hosts, index: u32) -> Option<Order> {
+pub(crate) fn on_timer(hosts: &mut Hosts, index: NodeId) -> Option<Order> {
     let (now_us, state) = (hosts.s.now_us, state_of(hosts, index));
     if state.start_at_us.take_if(|at_us| *at_us <= now_us).is_some() {
         Some(restart_by_policy(hosts, index))
@@ -131,7 +132,7 @@ pub(crate) fn on_timer(hosts: &mut Hosts, index: u32) -> Option<Order> {
     }
 }
 
-fn restart_by_policy(hosts: &mut Hosts, index: u32) -> Order {
+fn restart_by_policy(hosts: &mut Hosts, index: NodeId) -> Order {
     let state = state_of(hosts, index);
     (state.restarts, state.is_restarting) = (state.restarts.saturating_add(1), true);
     let event = SupervisorEvent::Restarting { restarts: state.restarts };
@@ -141,12 +142,12 @@ fn restart_by_policy(hosts: &mut Hosts, index: u32) -> Order {
 }
 
 /// A process has started, or has refused to. `record` is the trace record of that.
-pub(crate) fn on_start(hosts: &mut Hosts, index: u32, record: u64) {
+pub(crate) fn on_start(hosts: &mut Hosts, index: NodeId, record: u64) {
     let started_us = hosts.s.now_us;
     let old = std::mem::take(state_of(hosts, index));
     let (restarts, delay_us) = if old.is_restarting { (old.restarts, old.delay_us) } else { (0, 0) };
     *state_of(hosts, index) = Supervision { started_us, restarts, delay_us, ..Supervision::default() };
-    if hosts.procs[index as usize].life.has_process() {
+    if hosts.procs[index].life.has_process() {
         begin_checks(hosts, index);
         set_timer(hosts, index);
     } else {
@@ -155,11 +156,11 @@ pub(crate) fn on_start(hosts: &mut Hosts, index: u32, record: u64) {
 }
 
 /// A process has ended, or its host has lost power. `record` is the trace record of that.
-pub(crate) fn on_exit(hosts: &mut Hosts, index: u32, record: u64) {
+pub(crate) fn on_exit(hosts: &mut Hosts, index: NodeId, record: u64) {
     let state = state_of(hosts, index);
     (state.checks, state.start_at_us) = (None, None);
     let is_unhealthy = state.stop.take().is_some_and(|stop| stop.is_unhealthy);
-    let code = exit_code(&hosts.procs[index as usize].life);
+    let code = exit_code(&hosts.procs[index].life);
     if let (Some(supervisor), Some(code)) = (supervisor_of(hosts, index), code)
         && (is_unhealthy || restarts_after(supervisor.restart, code))
         && !is_stopped_manually(hosts, index)
@@ -172,15 +173,15 @@ pub(crate) fn on_exit(hosts: &mut Hosts, index: u32, record: u64) {
 }
 
 /// Returns true if the user decides when a node starts again: after `shutdown`, in a `restart`, or by a fault with a duration.
-pub(crate) fn is_stopped_manually(hosts: &Hosts, index: u32) -> bool {
-    let process = &hosts.procs[index as usize];
+pub(crate) fn is_stopped_manually(hosts: &Hosts, index: NodeId) -> bool {
+    let process = &hosts.procs[index];
     let mut faults = hosts.faults.iter().filter(|active| active.takes_down(&process.name));
     process.restart.is_some()
         || faults
             .any(|active| active.until_us.is_some() || matches!(active.fault, FaultKind::Shutdown { .. }))
 }
 
-fn plan_restart(hosts: &mut Hosts, index: u32, supervisor: &Supervisor, code: i32) {
+fn plan_restart(hosts: &mut Hosts, index: NodeId, supervisor: &Supervisor, code: i32) {
     let now_us = hosts.s.now_us;
     let state = state_of(hosts, index);
     let next = if supervisor.attempts.is_some_and(|attempts| state.restarts >= attempts) {
@@ -197,24 +198,24 @@ fn plan_restart(hosts: &mut Hosts, index: u32, supervisor: &Supervisor, code: i3
 }
 
 /// Returns true if a node's host has no power, and its supervisor will not start it when the host boots.
-pub(crate) fn stays_down_after_boot(hosts: &Hosts, index: u32) -> bool {
-    hosts.procs[index as usize].life == Life::PowerLost
+pub(crate) fn stays_down_after_boot(hosts: &Hosts, index: NodeId) -> bool {
+    hosts.procs[index].life == Life::PowerLost
         && supervisor_of(hosts, index).is_some_and(|it| it.restart != RestartPolicy::Always)
 }
 
 /// The host of such a node gets power.
-pub(crate) fn boot_without_start(hosts: &mut Hosts, index: u32) {
+pub(crate) fn boot_without_start(hosts: &mut Hosts, index: NodeId) {
     if stays_down_after_boot(hosts, index) {
-        hosts.net.set_power(&mut hosts.s, index, true);
+        hosts.net.set_power(&mut hosts.s, index.0, true);
         log(hosts, index, SupervisorEvent::NotStartedAtBoot);
-        hosts.procs[index as usize].ended_by = Some(NOT_STARTED_AT_BOOT);
+        hosts.procs[index].ended_by = Some(NOT_STARTED_AT_BOOT);
         // Any other code would blame the server's configuration or files.
         hosts.set_life(index, Life::Exited { code: 0 });
     }
 }
 
 /// Starts the stop timeout, if the node has a supervisor.
-pub(crate) fn begin_stop(hosts: &mut Hosts, index: u32, is_unhealthy: bool) {
+pub(crate) fn begin_stop(hosts: &mut Hosts, index: NodeId, is_unhealthy: bool) {
     if let Some(supervisor) = supervisor_of(hosts, index) {
         let (kill_at_us, cause) = (hosts.s.now_us + supervisor.stop_timeout_us, hosts.s.trace.cause);
         let state = state_of(hosts, index);
@@ -225,19 +226,19 @@ pub(crate) fn begin_stop(hosts: &mut Hosts, index: u32, is_unhealthy: bool) {
     }
 }
 
-fn kill_after_stop_timeout(hosts: &mut Hosts, index: u32) -> Order {
+fn kill_after_stop_timeout(hosts: &mut Hosts, index: NodeId) -> Order {
     hosts.s.trace.cause = state_of(hosts, index).cause;
     log(hosts, index, SupervisorEvent::StopTimeoutOver);
     Order::Kill
 }
 
 /// A node may have another supervisor now. As with `docker update`, a new policy does not start a process that is down.
-pub(crate) fn on_change(hosts: &mut Hosts, index: u32, before: Option<Supervisor>) {
+pub(crate) fn on_change(hosts: &mut Hosts, index: NodeId, before: Option<Supervisor>) {
     let now = supervisor_of(hosts, index);
     if now == before {
         return;
     }
-    let code = exit_code(&hosts.procs[index as usize].life).unwrap_or_default();
+    let code = exit_code(&hosts.procs[index].life).unwrap_or_default();
     let restarts =
         |it: Supervisor| restarts_after(it.restart, code) || it.check.is_some_and(|it| it.restarts);
     if !now.is_some_and(restarts) {
@@ -251,6 +252,6 @@ pub(crate) fn on_change(hosts: &mut Hosts, index: u32, before: Option<Supervisor
     set_timer(hosts, index);
 }
 
-fn log(hosts: &mut Hosts, index: u32, event: SupervisorEvent) -> u64 {
+fn log(hosts: &mut Hosts, index: NodeId, event: SupervisorEvent) -> u64 {
     hosts.observe(index, Observation::Supervisor(event))
 }

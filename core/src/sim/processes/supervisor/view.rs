@@ -1,6 +1,7 @@
 //! A supervisor as an observer sees it.
 
 use super::NOT_STARTED_AT_BOOT;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::Supervisor;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::text::seconds;
@@ -53,7 +54,7 @@ pub struct SupervisorView {
 }
 
 pub(crate) fn supervisor_view(hosts: &Hosts, node: &str) -> Option<SupervisorView> {
-    let process = &hosts.procs[hosts.node_index(node)? as usize];
+    let process = &hosts.procs[hosts.node_index(node)?];
     let (state, checks) = (&process.supervision, process.supervision.checks.as_ref());
     Some(SupervisorView {
         settings: process.machine.supervisor?,
@@ -67,8 +68,8 @@ pub(crate) fn supervisor_view(hosts: &Hosts, node: &str) -> Option<SupervisorVie
     })
 }
 
-pub(crate) fn supervisor_plan(hosts: &Hosts, node: u32) -> Option<String> {
-    let process = hosts.procs.get(node as usize)?;
+pub(crate) fn supervisor_plan(hosts: &Hosts, node: NodeId) -> Option<String> {
+    let process = hosts.process(node)?;
     let state = &process.supervision;
     match state.start_at_us {
         Some(at_us) => {

@@ -10,6 +10,7 @@ use crate::sim::clients::workload::history::PendingOp;
 use crate::sim::clients::workload::stats::{Measured, WorkloadStats};
 use crate::sim::clients::workload::traffic::Traffic;
 use crate::sim::clients::workload::{GivenMaster, History};
+use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::op::{Op, Target};
 use crate::sim::model::workload::Workload;
 use crate::sim::support::histogram::Histogram;
@@ -89,7 +90,7 @@ impl World {
 
     /// The number of an app among the clients. Host names know no letter case.
     pub fn app_number(&self, name: &str) -> Option<u32> {
-        self.clients.app_number(&self.hosts, name)
+        self.clients.app_number(&self.hosts, name).map(|it| it.0)
     }
 
     /// All apps, in the order in which they were first started.
@@ -99,7 +100,7 @@ impl World {
 
     /// The app with this number among the clients.
     pub fn app_view(&self, client: u32) -> Option<AppView> {
-        self.clients.app_view(&self.hosts, client)
+        self.clients.app_view(&self.hosts, ClientId(client))
     }
 
     /// The last [`LOG_LINES_MAX`] lines that an app has printed since its start, oldest first.
@@ -114,58 +115,58 @@ impl World {
 
     /// What a terminal has printed since the last call.
     pub fn take_terminal_output(&mut self, terminal: u32) -> Vec<TermLine> {
-        self.clients.take_terminal_output(terminal)
+        self.clients.take_terminal_output(ClientId(terminal))
     }
 
     /// What came back for the last line that a terminal took, whether its output was taken or not.
     pub fn terminal_answer(&self, terminal: u32) -> Option<Answer> {
-        self.clients.terminal_answer(terminal)
+        self.clients.terminal_answer(ClientId(terminal))
     }
 
     /// What stands before the cursor of a terminal: `10.0.0.1:7001> `, `not connected> `.
     pub fn terminal_prompt(&self, terminal: u32) -> String {
-        self.clients.terminal_prompt(terminal)
+        self.clients.terminal_prompt(ClientId(terminal))
     }
 
     /// Whether a terminal waits for a reply, or has lines that wait.
     pub fn terminal_busy(&self, terminal: u32) -> bool {
-        self.clients.terminal_busy(terminal)
+        self.clients.terminal_busy(ClientId(terminal))
     }
 
     /// The node that a terminal is connected to or was last, by address `ip:port`.
     pub fn terminal_address(&self, terminal: u32) -> Option<String> {
-        self.clients.terminal_address(terminal)
+        self.clients.terminal_address(ClientId(terminal))
     }
 
     /// The replies that a plain client has received since the last call.
     pub fn take_replies(&mut self, client: u32) -> Vec<Value> {
-        self.clients.take_replies(client)
+        self.clients.take_replies(ClientId(client))
     }
 
     /// Has a plain client keep the bytes that it receives from now on, in place of the replies that they are: for who hands them on to a
     /// client library. Never changes the run.
     pub fn keep_bytes(&mut self, client: u32) {
-        self.clients.keep_bytes(client)
+        self.clients.keep_bytes(ClientId(client))
     }
 
     /// Whether a client's connection stands.
     pub fn client_connected(&self, client: u32) -> bool {
-        self.clients.client_connected(client)
+        self.clients.client_connected(ClientId(client))
     }
 
     /// Whether such a client has received bytes since they were taken last.
     pub fn has_bytes(&self, client: u32) -> bool {
-        self.clients.has_bytes(client)
+        self.clients.has_bytes(ClientId(client))
     }
 
     /// The bytes that such a client has received since the last call.
     pub fn take_bytes(&mut self, client: u32) -> Vec<u8> {
-        self.clients.take_bytes(client)
+        self.clients.take_bytes(ClientId(client))
     }
 
     /// How a plain client's connection ended, if it has.
     pub fn client_ended(&self, client: u32) -> Option<NetError> {
-        self.clients.client_ended(client)
+        self.clients.client_ended(ClientId(client))
     }
 
     /// The move that runs, or else the last one.
@@ -192,7 +193,7 @@ impl World {
     /// How long the clients of all workloads have waited, in microseconds, for each operation that a node answered in the last five to ten
     /// virtual seconds: since it was sent to that node, so that one node's delay does not show at another. Never changes the run.
     pub fn answers(&self, node: u32) -> Histogram {
-        self.clients.answers(&self.hosts, node)
+        self.clients.answers(&self.hosts, NodeId(node))
     }
 
     /// Which Sentinel gave which address last to a client of a workload. `None` before the first answer, and if they ask no Sentinels.

@@ -8,6 +8,7 @@ use crate::sentinel::view::{MasterView, Place, SentinelView};
 use crate::sim::compat::action::{Action, ActionRecord};
 use crate::sim::compat::setup::Setup;
 use crate::sim::compat::versions::{distinct, phrase};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::Machine;
 use crate::sim::model::observation::Observation;
 use crate::sim::model::op::Op;
@@ -30,22 +31,22 @@ use crate::version::Version;
 impl World {
     /// The number of a node.
     pub fn node_index(&self, name: &str) -> Option<u32> {
-        self.hosts.node_index(name)
+        self.hosts.node_index(name).map(|it| it.0)
     }
 
     /// The number of the node that has a 40-character node id, or had it when it ran last.
     pub fn node_of_id(&self, id: &str) -> Option<u32> {
-        self.hosts.node_of_id(id)
+        self.hosts.node_of_id(id).map(|it| it.0)
     }
 
     /// The number of the node that is reached at a port of a host, which is a name or an address.
     pub fn node_of_address(&self, host: &str, port: u16) -> Option<u32> {
-        self.hosts.node_of_address(host, port)
+        self.hosts.node_of_address(host, port).map(|it| it.0)
     }
 
     /// The node that is at a place which a Sentinel names.
     pub fn node_at_place(&self, place: &Place) -> Option<u32> {
-        self.hosts.node_at_place(place)
+        self.hosts.node_at_place(place).map(|it| it.0)
     }
 
     /// The name of the node at a place, or else the address.
@@ -65,12 +66,12 @@ impl World {
 
     /// Whether a node was removed. It keeps its number, and has no power and no disk.
     pub fn is_removed(&self, node: u32) -> bool {
-        self.hosts.is_removed(node)
+        self.hosts.is_removed(NodeId(node))
     }
 
     /// The numbers of the nodes that are Sentinels, running or not.
     pub fn sentinels(&self) -> impl Iterator<Item = u32> {
-        self.hosts.sentinels()
+        self.hosts.sentinels().map(|it| it.0)
     }
 
     /// The Redis server itself, to look at. `None` while its process is not there, and if the node runs another program.
@@ -80,38 +81,38 @@ impl World {
 
     /// As [`World::node`], by number.
     pub fn node_at(&self, node: u32) -> Option<&Node> {
-        self.hosts.node_at(node)
+        self.hosts.node_at(NodeId(node))
     }
 
     /// The node of a Sentinel whose process is there, for its configuration and its clients.
     pub fn sentinel_node(&self, index: u32) -> Option<&Node> {
-        self.hosts.sentinel_node(index)
+        self.hosts.sentinel_node(NodeId(index))
     }
 
     /// What a Sentinel believes; `None` while its process is not there.
     pub fn sentinel_view(&self, index: u32) -> Option<SentinelView> {
-        self.hosts.sentinel_view(index)
+        self.hosts.sentinel_view(NodeId(index))
     }
 
     /// What a Sentinel believes of the master of a name, or of its first master.
     pub fn sentinel_belief(&self, index: u32, name: Option<&str>) -> Option<MasterView> {
-        self.hosts.sentinel_belief(index, name)
+        self.hosts.sentinel_belief(NodeId(index), name)
     }
 
     /// The node that a replica follows: in a cluster by its id, otherwise by the address that the replica was given.
     pub fn master_followed_by(&self, replica: u32) -> Option<u32> {
-        self.hosts.master_followed_by(replica)
+        self.hosts.master_followed_by(NodeId(replica)).map(|it| it.0)
     }
 
     /// What the clocks of a node show.
     pub fn clocks_of(&self, node: u32) -> Now {
-        self.hosts.clocks_of(node)
+        self.hosts.clocks_of(NodeId(node))
     }
 
     /// The text of a node's redis.conf or sentinel.conf.
     #[doc(hidden)]
     pub fn conf_on_disk(&self, node: u32) -> String {
-        self.hosts.conf_on_disk(node)
+        self.hosts.conf_on_disk(NodeId(node))
     }
 
     /// The groups that all partitions together make, by host name; empty without one. Those that no wall stands between are together. Hosts that no partition names are left
@@ -266,7 +267,7 @@ impl World {
 
     /// Returns the name that a node is blocked in a lookup of.
     pub fn hanging_lookup(&self, node: u32) -> Option<&str> {
-        lookup::hanging_lookup(&self.hosts, node)
+        lookup::hanging_lookup(&self.hosts, NodeId(node))
     }
 
     /// The memory of a server's host. `None` for a Sentinel, and for a node without a line `host` in a simulation without a declared size.
@@ -276,7 +277,7 @@ impl World {
 
     /// The lack of memory that still affects a node: it is down because of it, or its last save, rewrite or full sync has failed.
     pub fn memory_trouble(&self, node: u32) -> Option<&MemoryEvent> {
-        memory_trouble(&self.hosts, node)
+        memory_trouble(&self.hosts, NodeId(node))
     }
 
     /// The master that the running Sentinels name in the group of a server. That may be the server itself, and it may be off.
@@ -298,13 +299,13 @@ impl World {
     /// rewritten and will forget.
     #[doc(hidden)]
     pub fn source_conf(&self, node: u32) -> String {
-        startup::source_conf(&self.hosts, node)
+        startup::source_conf(&self.hosts, NodeId(node))
     }
 
     /// Returns whether a node starts as a replica even after a failover has promoted it.
     #[doc(hidden)]
     pub fn returns_as_replica(&self, node: u32) -> bool {
-        startup::returns_as_replica(&self.hosts, node)
+        startup::returns_as_replica(&self.hosts, NodeId(node))
     }
 
     /// Returns the state of a node's supervisor, if it has one.
@@ -314,7 +315,7 @@ impl World {
 
     /// Returns what a supervisor will do about a node that is down, as a clause.
     pub fn supervisor_plan(&self, node: u32) -> Option<String> {
-        supervisor_plan(&self.hosts, node)
+        supervisor_plan(&self.hosts, NodeId(node))
     }
 
     /// The zones, by name. If no node has one and some nodes share a machine, the machines are the zones.

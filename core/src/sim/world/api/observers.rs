@@ -4,6 +4,7 @@ use crate::resp::Value;
 use crate::sentinel::view::{MasterView, Place};
 use crate::sim::machines::tcp::InFlight;
 use crate::sim::machines::trace::{Trace, TraceFilter, TraceRecord};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::op::Channel;
 use crate::sim::observers::calls::{Caller, Report};
 use crate::sim::observers::check::{Checks, Violation};
@@ -55,7 +56,7 @@ impl World {
         let client = |c: &crate::sim::clients::client::Client| {
             let host = &self.hosts.net.hosts[c.link.host as usize];
             ClientEntry {
-                client: c.link.client,
+                client: c.link.client.0,
                 name: host.name.clone(),
                 ip: host.ip.clone(),
                 connected: c.link.up,
@@ -93,7 +94,7 @@ impl World {
 
     /// The nodes and their hosts, as they are now.
     pub fn node_entries(&self) -> Vec<NodeEntry> {
-        (0..self.hosts.procs.len() as u32).filter_map(|node| self.node_entry(node)).collect()
+        self.hosts.ids().filter_map(|node| self.node_entry(node.0)).collect()
     }
 
     /// Paths with something wrong but partitions, in the order of their ends.
@@ -204,7 +205,7 @@ impl World {
 
     /// What keeps a process from running, as a clause with its name; `None` if it runs.
     pub fn trouble_of(&self, node: u32) -> Option<String> {
-        self.explainer().trouble_of(node)
+        self.explainer().trouble_of(NodeId(node))
     }
 
     /// Why nothing comes from another node, in brackets; empty if nothing is in the way. A fault that only may delay or drop a message is
@@ -221,63 +222,63 @@ impl World {
 
     /// The name of a replica's master, or the address if no node is there.
     pub fn master_name(&self, replica: u32) -> String {
-        self.explainer().master_name(replica)
+        self.explainer().master_name(NodeId(replica))
     }
 
     /// Whether its master has promised a replica a full resynchronisation.
     pub fn awaits_snapshot(&self, replica: u32) -> bool {
-        self.explainer().awaits_snapshot(replica)
+        self.explainer().awaits_snapshot(NodeId(replica))
     }
 
     /// What a replica in a full resynchronisation waits for, to follow its name.
     pub fn needs_copy(&self, replica: u32) -> String {
-        self.explainer().needs_copy(replica)
+        self.explainer().needs_copy(NodeId(replica))
     }
 
     /// What keeps a replica in a cluster from taking over, as a clause that names the rule (`clusterHandleSlaveFailover`); `None` if it has no
     /// reason to take over.
     pub fn takeover_obstacle(&self, replica: u32) -> Option<String> {
-        self.explainer().takeover_obstacle(replica)
+        self.explainer().takeover_obstacle(NodeId(replica))
     }
 
     /// Returns the error that a Sentinel gets from a place instead of PONG.
     #[doc(hidden)]
     pub fn ping_error(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
-        self.explainer().ping_error(sentinel, master, place)
+        self.explainer().ping_error(NodeId(sentinel), master, place)
     }
 
     /// Returns what a Sentinel holds against its master, as a clause; `None` if the master sends valid replies in time.
     #[doc(hidden)]
     pub fn master_symptom(&self, sentinel: u32, master: &MasterView) -> Option<String> {
-        self.explainer().master_symptom(sentinel, master)
+        self.explainer().master_symptom(NodeId(sentinel), master)
     }
 
     /// Returns why a server has not executed the last REPLICAOF of a Sentinel, as a clause; `None` unless it replied with an error.
     #[doc(hidden)]
     pub fn order_rejection(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
-        self.explainer().order_rejection(sentinel, master, place)
+        self.explainer().order_rejection(NodeId(sentinel), master, place)
     }
 
     /// Returns the epoch of a Sentinel's last failover and why it fails or has failed, as a clause; `None` if there is no such failure.
     #[doc(hidden)]
     pub fn failover_failure(&self, sentinel: u32, master: &MasterView) -> Option<(u64, String)> {
-        self.explainer().failover_failure(sentinel, master)
+        self.explainer().failover_failure(NodeId(sentinel), master)
     }
 
     /// Why a Sentinel hears nothing from a place, in brackets; empty if nothing is in the way.
     pub fn silence_at(&self, sentinel: u32, place: &Place) -> String {
-        self.explainer().silence_at(sentinel, place)
+        self.explainer().silence_at(NodeId(sentinel), place)
     }
 
     /// What keeps a Sentinel from replacing one of its masters, as a clause that names the rule. It is `None` if the Sentinel does not run,
     /// has no reason to fail over, or is doing so.
     pub fn failover_obstacle(&self, sentinel: u32) -> Option<String> {
-        self.explainer().failover_obstacle(sentinel)
+        self.explainer().failover_obstacle(NodeId(sentinel))
     }
 
     /// The same for one master, with the kind of the obstacle.
     pub fn failover_wait(&self, sentinel: u32, master: &MasterView) -> Option<(FailoverWait, String)> {
-        self.explainer().failover_wait(sentinel, master)
+        self.explainer().failover_wait(NodeId(sentinel), master)
     }
 
     /// What the commands of `lines`, each given by its arguments, would reply on a node at this instant, one after the other on one

@@ -2,6 +2,7 @@
 
 use crate::sim::clients::client::Kind;
 use crate::sim::model::deployment::Addresses;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::observation::Observation;
 use crate::sim::platforms::kubernetes::{
     MachineStatus, Manifest, PodEvent, PodStatus, ShellResult, WorkloadStatus,
@@ -100,12 +101,12 @@ impl World {
 
     /// The pod that a node is in now.
     pub fn pod_of(&self, node: u32) -> Option<PodStatus> {
-        self.pods.pod_of(node)
+        self.pods.pod_of(NodeId(node))
     }
 
     /// The workload of a node, and the name of its container.
     pub fn workload_of(&self, node: u32) -> Option<(&Workload, &str)> {
-        self.pods.workload_of(node)
+        self.pods.workload_of(NodeId(node))
     }
 
     /// The simulated workloads, in the order of the manifest.

@@ -6,6 +6,7 @@
 use super::choices::{CallFigure, Compare, Figure, Quantile, WriteStatus};
 use super::{Found, code, facts, found};
 use crate::sim::clients::workload::FOLLOWED_PER_SECOND;
+use crate::sim::model::ids::ClientId;
 use crate::sim::observers::ledger::CauseKind;
 use crate::sim::support::units::show_time;
 use crate::sim::world::World;
@@ -77,7 +78,8 @@ pub(super) fn calls(world: &World, name: &str, figure: Option<CallFigure>, limit
         }
         _ => (tally.calls, "was made"),
     };
-    if is_application && (tally.skipped > 0 || world.clients.has_untraced_connection(caller.client)) {
+    if is_application && (tally.skipped > 0 || world.clients.has_untraced_connection(ClientId(caller.client)))
+    {
         return Err(format!("some commands of {name} were not traced. {}", facts::TRACED_CLIENTS));
     }
     found(count > 0, || format!("no call of {name} {lack}, so there is nothing to check"))?;
