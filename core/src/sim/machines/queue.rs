@@ -200,10 +200,10 @@ mod tests {
     fn events_come_by_time_and_then_in_the_order_they_were_put_in() {
         let mut s = Sched::new(1);
         for node in 0..50 {
-            s.at(if node % 2 == 0 { 20 } else { 10 }, Ev::Wake { node });
+            s.at(if node % 2 == 0 { 20 } else { 10 }, Ev::Wake { node: NodeId(node) });
         }
         let mut seen = Vec::new();
-        while let Some(Ev::Wake { node }) = s.pop_until(u64::MAX) {
+        while let Some(Ev::Wake { node: NodeId(node) }) = s.pop_until(u64::MAX) {
             seen.push((s.now_us, node));
         }
         let mut want: Vec<(u64, u32)> = (0..50).map(|n| (if n % 2 == 0 { 20 } else { 10 }, n)).collect();
@@ -216,10 +216,10 @@ mod tests {
         let (mut s, mut rng, mut sorted) = (Sched::new(1), Rng::new(2), std::collections::BTreeSet::new());
         for node in 0..5_000 {
             let at_us = s.now_us + rng.below(6) * SOON_US / 3;
-            s.at(at_us, Ev::Wake { node });
+            s.at(at_us, Ev::Wake { node: NodeId(node) });
             sorted.insert((at_us, node));
             for _ in 0..if rng.below(30) == 0 { 30 } else { 0 } {
-                let first = sorted.pop_first().map(|(at_us, node)| (at_us, Ev::Wake { node }));
+                let first = sorted.pop_first().map(|(at_us, node)| (at_us, Ev::Wake { node: NodeId(node) }));
                 assert_eq!(s.peek(), first);
                 assert_eq!(s.pop_until(u64::MAX).map(|ev| (s.now_us, ev)), first);
             }
@@ -230,9 +230,9 @@ mod tests {
     #[test]
     fn time_never_goes_back() {
         let mut s = Sched::new(1);
-        s.at(100, Ev::Wake { node: 0 });
+        s.at(100, Ev::Wake { node: NodeId(0) });
         s.pop_until(1000);
-        s.at(50, Ev::Wake { node: 1 });
+        s.at(50, Ev::Wake { node: NodeId(1) });
         assert_eq!(s.next_at(), Some(100));
     }
 }

@@ -339,7 +339,8 @@ mod tests {
     fn a_workload_without_newer_options_is_written_as_ever() {
         // The line is hashed, so an option that is not used must leave no word in it.
         let line = |workload| {
-            let action = Op::StartWorkload { name: "app".into(), workload: Box::new(workload) };
+            let action =
+                crate::sim::Action::StartWorkload { name: "app".into(), workload: Box::new(workload) };
             crate::sim::drivers::scenario::line_of(&action)
         };
         assert_eq!(line(Workload::default()), "workload app");

@@ -3,7 +3,6 @@
 //! The feature is optional because it needs serde_json. That crate's `PartialEq` impls apply to every program that links it, where they
 //! break type inference in code such as `assert_eq!(bytes, [])`.
 
-use crate::sim::compat::action::Action;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::net::Notice;
 use crate::sim::model::deployment::Options;

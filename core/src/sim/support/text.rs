@@ -77,3 +77,18 @@ pub(crate) fn no_node(name: &str, nodes: &[&str]) -> String {
         nodes[..nodes.len().min(NODES_SHOWN_MAX)].join(" ")
     )
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_nearest_word_is_near() {
+        let words = ["crash", "kill", "partition", "pause"];
+        assert_eq!(nearest("crsh", words.into_iter()), Some("crash"));
+        assert_eq!(nearest("Parttiion", words.into_iter()), Some("partition"));
+        assert_eq!(nearest("xyz", words.into_iter()), None);
+        assert_eq!(nearest("", words.into_iter()), None);
+        assert_eq!(distance("ab", "ba"), 1);
+    }
+}

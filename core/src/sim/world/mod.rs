@@ -27,7 +27,6 @@ use crate::sim::clients::client::Clients;
 use crate::sim::compat::action::ActionRecord;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::trace::TraceRecord;
-use crate::sim::model::ids::NodeId;
 use crate::sim::observers::obstacle::Explainer;
 use crate::sim::observers::watch::Watch;
 use crate::sim::platforms::kubernetes::{Kubernetes, Pods};

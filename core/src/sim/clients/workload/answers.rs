@@ -71,6 +71,7 @@ impl Clients {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sim::World;
     use crate::sim::model::fault::{Delay, Link};
     use crate::sim::model::workload::Pace;
     use crate::sim::model::workload::Workload;

@@ -98,16 +98,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_nearest_word_is_near() {
-        let words = ["crash", "kill", "partition", "pause"];
-        assert_eq!(nearest("crsh", words.into_iter()), Some("crash"));
-        assert_eq!(nearest("Parttiion", words.into_iter()), Some("partition"));
-        assert_eq!(nearest("xyz", words.into_iter()), None);
-        assert_eq!(nearest("", words.into_iter()), None);
-        assert_eq!(distance("ab", "ba"), 1);
-    }
-
-    #[test]
     fn columns_count_characters() {
         let error = ScenarioError::at("žž crsh", 5, "no").expecting(vec!["crash".into()], "crsh").in_line(3);
         assert_eq!(error.to_string(), "line 3, column 4: no; expected crash; did you mean `crash`?");

@@ -83,6 +83,7 @@ pub(crate) fn is_plain(text: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sim::support::text::quote;
     use proptest::prelude::*;
 
     fn words(line: &str) -> Vec<String> {

@@ -362,7 +362,7 @@ mod tests {
     use crate::sim::drivers::scenario::{Command, parse_line};
     use crate::sim::model::fault::{DECLARED, Scope};
 
-    const PAGE: &str = include_str!("../../../../static/index.html");
+    const PAGE: &str = include_str!("../../../../../static/index.html");
 
     fn tools() -> impl Iterator<Item = (&'static Verb, &'static Tool)> {
         table::rows().flat_map(|row| row.tools.iter().map(move |tool| (row, tool)))

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::sim::model::fault::EioOn;
+use crate::sim::model::fault::effect::EioRule;
 
 const UNSYNCED: [Unsynced; 5] =
     [Unsynced::Lost, Unsynced::Kept, Unsynced::Prefix, Unsynced::Subset, Unsynced::Torn];

@@ -111,11 +111,15 @@ mod tests {
         let cut = FaultKind::Cut { link: Link::one_way("A1", "B1") };
         let slow = FaultKind::DiskSlow { node: "A1".into(), factor: 2 };
         let node = |n: &str| Scope::Node { node: n.into() };
-        assert!(Scope::Link { a: "B1".into(), b: "A1".into() }.covers(&cut));
-        assert!(!Scope::Link { a: "A1".into(), b: "*".into() }.covers(&cut));
-        assert!(Scope::Network.covers(&cut) && !Scope::Network.covers(&slow));
-        assert!(node("A1").covers(&slow) && !node("B1").covers(&slow) && !node("A1").covers(&cut));
-        assert!(!Scope::Clock { node: "A1".into() }.covers(&slow));
-        assert!(Scope::Everything.covers(&cut) && Scope::Everything.covers(&slow));
+        assert!(Scope::Link { a: "B1".into(), b: "A1".into() }.contains(&cut.scope()));
+        assert!(!Scope::Link { a: "A1".into(), b: "*".into() }.contains(&cut.scope()));
+        assert!(Scope::Network.contains(&cut.scope()) && !Scope::Network.contains(&slow.scope()));
+        assert!(
+            node("A1").contains(&slow.scope())
+                && !node("B1").contains(&slow.scope())
+                && !node("A1").contains(&cut.scope())
+        );
+        assert!(!Scope::Clock { node: "A1".into() }.contains(&slow.scope()));
+        assert!(Scope::Everything.contains(&cut.scope()) && Scope::Everything.contains(&slow.scope()));
     }
 }

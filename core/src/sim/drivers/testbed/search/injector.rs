@@ -1,7 +1,6 @@
 //! Starts the faults of a schedule while the workload advances time.
 
 use super::schedule::TimedFault;
-use crate::sim::drivers::scenario::Command;
 use crate::sim::drivers::testbed::application::APP;
 use crate::sim::drivers::testbed::{Task, Testbed};
 use crate::sim::support::units::show_time;
@@ -85,8 +84,8 @@ impl Testbed {
         let Some(mut injector) = self.injector.take() else { return };
         if let Some(fault) = injector.pending.pop_front() {
             let result = fault.action().and_then(|action| {
-                self.prepare_application(APP, &Command::Act(action.clone()));
-                self.world.act(action)
+                self.prepare_application(APP, &action.clone().into());
+                self.world.apply(action)
             });
             match result {
                 Ok(_) => injector.injected.push(fault),

@@ -1,7 +1,6 @@
 //! A fault schedule, and its text.
 
-use crate::sim::compat::action::Action;
-use crate::sim::drivers::scenario::{Command, parse_line};
+use crate::sim::drivers::scenario::parse_line;
 use crate::sim::model::op::Op;
 use crate::sim::support::units::{show_time, time};
 use std::fmt;

@@ -3,7 +3,6 @@
 use super::Counterexample;
 use super::injector::RequestSpan;
 use super::schedule::{Schedule, TimedFault};
-use crate::sim::compat::action::Action;
 use crate::sim::drivers::testbed::{Options, Servers, Testbed};
 use crate::sim::model::op::Op;
 use crate::sim::world::World;
