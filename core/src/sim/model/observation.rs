@@ -3,8 +3,6 @@
 //! Each one also becomes a line in its node's log. Tools decide by the data, so its wording changes no verdict. It does change the hash
 //! of a run, which covers every log line.
 
-#![allow(missing_docs)] // each variant's sentence is in its `Display`
-
 use crate::host::LogLevel;
 use crate::sim::support::units::show_time;
 use std::fmt;
@@ -17,6 +15,7 @@ pub const KUBERNETES_PREFIX: &str = "kubernetes: ";
 pub(crate) const LOOKUP_PREFIX: &str = "getaddrinfo: ";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum Observation {
     Supervisor(SupervisorEvent),
     Pod(PodChange),
@@ -25,6 +24,7 @@ pub enum Observation {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum SupervisorEvent {
     Healthy,
     CheckFailed { failures: u32, limit: u32, output: String },
@@ -37,6 +37,7 @@ pub enum SupervisorEvent {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum PodChange {
     Unschedulable { why: String },
     Scheduled { machine: String },
@@ -48,6 +49,7 @@ pub enum PodChange {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum ContainerEvent {
     Started,
     PostStartFailed,
@@ -76,6 +78,7 @@ pub enum ContainerEvent {
 
 /// In the order of a container's probes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum ProbeKind {
     Startup,
     Liveness,

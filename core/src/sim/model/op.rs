@@ -65,7 +65,7 @@ pub enum Channel {
 
 /// An operation on a world. Nodes and hosts are given by name, and clients and faults by number.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(missing_docs)] // each variant explains its fields
+#[doc(hidden)]
 pub enum Op {
     /// Begins a fault. With `for_us`, it ends by itself.
     Fault { fault: FaultKind, for_us: Option<u64> },
