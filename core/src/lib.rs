@@ -29,7 +29,7 @@
 //!
 //! # Stability
 //!
-//! Programs that use the documented API of a release keep compiling. Faults, conditions and directives that would add to a released type
+//! Programs that use the documented API of a release keep compiling. Conditions and directives that would add to a released type
 //! need the feature `unstable`. With it, those types can grow in any release.
 //!
 //! # Internals
