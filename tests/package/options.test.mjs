@@ -1,5 +1,6 @@
 // Options do what they seem to do.
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
@@ -15,6 +16,19 @@ test("the options of a cluster lead a plain client to that cluster", Vitrine.tes
   assert.equal(redis.options.port, cluster.nodes[0].port);
   assert.equal(await redis.set("color", "blue"), "OK");
 }));
+
+test("a server's port is open as soon as its start has returned", async (t) => {
+  const servers = await Vitrine.server();
+  t.after(() => servers.close());
+  const [{ name, port }] = servers.nodes;
+  for (let round = 0; round < 3; round++) {
+    await servers.line(`kill ${name}`);
+    await servers.line(`start ${name}`);
+    // Another process connects while this one's event loop is blocked.
+    const probe = spawnSync(process.execPath, ["-e", `net.connect(${port}, "127.0.0.1", () => process.exit(0))`]);
+    assert.equal(probe.status, 0, String(probe.stderr));
+  }
+});
 
 test("a typo in conf gets the words of Redis", async () => {
   for (const kind of ["cluster", "replicated", "server"]) {

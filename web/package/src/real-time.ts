@@ -76,7 +76,8 @@ export class RealTime implements Driver {
           if (isOver && hadClient) this.#noteSkip(skippedMs);
           this.#afterSkip(engine.nowMs() - startMs);
           this.#deliver();
-          await this.#yield(connections.size > 0);
+          // Node.js opens the port of a started server in the next turn, and the caller may connect at once.
+          await this.#yield(isOver || connections.size > 0);
         }
       }
     });
