@@ -14,8 +14,9 @@ use vitrine_core::node::Node;
 use vitrine_core::persist::aof::AofState;
 use vitrine_core::sim::app::AppState;
 use vitrine_core::sim::kubernetes::Kind;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::Condition;
-use vitrine_core::sim::{Action, Life, World};
+use vitrine_core::sim::{Life, World};
 use vitrine_data::numbers::time;
 use vitrine_lab::health::pods::{problems, unready};
 use vitrine_lab::health::{self, Aspect, Problem, is_about_auth};
@@ -79,7 +80,7 @@ pub fn stop_clients(lab: &mut Lab) -> Step<Vec<String>> {
     let mut stopped = lab.world.workloads();
     stopped.retain(|name| lab.stop_workload(name).is_ok());
     for app in lab.world.apps().into_iter().filter(|app| app.state == AppState::Running) {
-        lab.act(Action::StopApp { name: app.name.clone() })?;
+        lab.act(Op::StopApp { name: app.name.clone() })?;
         stopped.push(app.name);
     }
     Ok(stopped)
@@ -134,7 +135,7 @@ pub async fn settle(lab: &mut Lab) -> Step {
 pub fn sync_disks(lab: &mut Lab) -> Step {
     for entry in lab.world.node_entries() {
         if entry.process == Life::Running && entry.files.iter().any(|file| file.dirty > 0) {
-            lab.act(Action::SyncDisk { node: entry.name })?;
+            lab.act(Op::SyncDisk { node: entry.name })?;
         }
     }
     Ok(())

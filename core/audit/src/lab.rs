@@ -1,7 +1,8 @@
 //! The audit's experiment. It acts only between instants, so that each run can be written as a scenario.
 
 use crate::SECOND_US;
-use vitrine_core::sim::{Action, Delay, Fault, Link, Target, Workload, World};
+use vitrine_core::sim::model::{FaultKind, Op};
+use vitrine_core::sim::{Delay, Link, Target, Workload, World};
 use vitrine_files::login::logins_of;
 use vitrine_lab::experiment::{Budget, Experiment, Tool, advance};
 use vitrine_lab::health::is_looping;
@@ -33,7 +34,7 @@ pub type Step<T = ()> = Result<T, String>;
 pub struct Lab {
     pub experiment: Experiment,
     /// The faults that [`Lab::throttle`] has added.
-    throttles: Vec<Fault>,
+    throttles: Vec<FaultKind>,
 }
 
 vitrine_lab::deref_to_experiment!(Lab);
@@ -70,9 +71,9 @@ impl Lab {
     }
 
     /// Executes an action, and the events that follow from it in the same instant.
-    pub fn act(&mut self, action: impl Into<Action>) -> Step<Option<u32>> {
+    pub fn act(&mut self, op: Op) -> Step<Option<u32>> {
         self.work += 16;
-        let made = self.world.act(action.into());
+        let made = self.world.apply(op);
         self.finish_instant();
         made
     }
@@ -85,22 +86,22 @@ impl Lab {
     }
 
     pub fn stop_workload(&mut self, name: &str) -> Step {
-        self.act(Action::StopWorkload { name: name.into() }).map(drop)
+        self.act(Op::StopWorkload { name: name.into() }).map(drop)
     }
 
     /// Kills a node so that it stays down until it is started. A supervisor leaves a timed fault alone.
     pub fn keep_down(&mut self, node: u32) -> Step {
         let is_supervised = self.world.is_pod(node) || restarts_after_kill(&self.world, node);
-        let kill = Fault::Kill { node: self.name(node) };
+        let kill = FaultKind::Kill { node: self.name(node) };
         self.act(if is_supervised { kill.lasting(DOWN_US) } else { kill.now() }).map(drop)
     }
 
     /// Runs a command on a node, and waits for its reply.
     pub async fn send(&mut self, node: u32, command: String) -> Step {
         let terminal =
-            self.act(Action::OpenTerminal { target: Target::Node(self.name(node)) })?.ok_or("no terminal")?;
+            self.act(Op::OpenTerminal { target: Target::Node(self.name(node)) })?.ok_or("no terminal")?;
         for line in logins_of(&self.world, node).operator.auth().into_iter().chain([command]) {
-            self.act(Action::TypeLine { terminal, line })?;
+            self.act(Op::TypeLine { terminal, line })?;
             let until_us = self.now_us() + REPLY_US;
             while self.world.terminal_busy(terminal) && self.now_us() < until_us {
                 self.advance(2_000).await?;
@@ -117,11 +118,11 @@ impl Lab {
             let master = self.world.master_followed_by(replica).filter(|_| is_looping(&self.world, replica));
             let Some(master) = master else { continue };
             let link = Link::both(&self.name(replica), &self.name(master));
-            let fault = Fault::Latency { link, delay: Delay::Fixed { us: THROTTLE_US } };
-            if self.world.active_faults().iter().all(|active| active.fault != fault) {
+            let fault = FaultKind::Latency { link, delay: Delay::Fixed { us: THROTTLE_US } };
+            if self.world.active_faults().iter().all(|active| active.fault.kind() != fault) {
                 self.throttles.push(fault.clone());
                 self.finish_instant();
-                self.act(fault)?;
+                self.act(fault.now())?;
             }
         }
         Ok(())
@@ -130,7 +131,7 @@ impl Lab {
     /// Removes that latency. It returns if a replica still loops.
     pub fn end_throttles(&mut self) -> Step {
         let (faults, throttles) = (self.world.active_faults(), std::mem::take(&mut self.throttles));
-        let mut own = faults.iter().filter(|active| throttles.contains(&active.fault));
-        own.try_for_each(|active| self.act(Action::EndFault { fault: active.number }).map(drop))
+        let mut own = faults.iter().filter(|active| throttles.contains(&active.fault.kind()));
+        own.try_for_each(|active| self.act(Op::EndFault { fault: active.number }).map(drop))
     }
 }

@@ -8,10 +8,11 @@ use crate::lab::{Lab, Step};
 use std::rc::Rc;
 use vitrine_core::config::Config;
 use vitrine_core::resp::Value;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_core::sim::workload::{Distribution, Keys, Pace, Sizes};
-use vitrine_core::sim::{Action, Workload, World};
+use vitrine_core::sim::{Workload, World};
 use vitrine_data::login::Login;
 use vitrine_data::secrets::redacted;
 use vitrine_files::login::logins_of;
@@ -60,9 +61,9 @@ pub fn workload_name(world: &World, purpose: &str, shard: &Shard) -> String {
 /// Returns the login for a master: from its files, or else from the user's last workload.
 fn login_for(world: &World, master: u32) -> Login {
     let logins = logins_of(world, master);
-    let mut of_workloads = world.actions().iter().filter_map(|record| match &record.action {
-        Action::StartWorkload { workload, .. } if !workload.password.is_empty() => {
-            Some(Login { user: workload.user.clone(), password: workload.password.clone() })
+    let mut of_workloads = world.actions().iter().filter_map(|record| match record.action.op() {
+        Op::StartWorkload { workload, .. } if !workload.password.is_empty() => {
+            Some(Login { user: workload.user, password: workload.password })
         }
         _ => None,
     });

@@ -4,7 +4,7 @@ use crate::SECOND_US;
 use crate::baseline::{Baseline, Dataset};
 use crate::lab::Step;
 use crate::symmetry::running_settings;
-use vitrine_core::sim::{Action, Fault};
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_lab::health::pods::problems;
 use vitrine_lab::layout::config_of;
 
@@ -44,7 +44,7 @@ pub async fn promote(baseline: &Baseline, replica: u32) -> Step<Baseline> {
         // The kubelet would restart a paused container.
         match session.lab.world.node_index(&node).filter(|&it| session.lab.world.is_pod(it)) {
             Some(pod) => session.lab.keep_down(pod)?,
-            None => drop(session.lab.act(Fault::Pause { node })?),
+            None => drop(session.lab.act(FaultKind::Pause { node }.now())?),
         }
     }
     session.advance(if siblings.is_empty() { 0 } else { 2 * SECOND_US }).await?;
@@ -59,13 +59,13 @@ pub async fn promote(baseline: &Baseline, replica: u32) -> Step<Baseline> {
     session.advance(2 * SECOND_US).await?;
     for node in siblings {
         // A liveness check may have restarted it.
-        if session.lab.world.can(&Action::Resume { node: node.clone() }).is_ok() {
-            session.lab.act(Action::Resume { node })?;
+        if session.lab.world.can(&Op::Resume { node: node.clone() }.into()).is_ok() {
+            session.lab.act(Op::Resume { node })?;
         } else if session.lab.world.has_pods() {
-            session.lab.act(Action::Start { node })?;
+            session.lab.act(Op::Start { node })?;
         }
     }
-    session.lab.act(Action::Start { node: old })?;
+    session.lab.act(Op::Start { node: old })?;
     session.probes[at].master = replica;
     let until_us =
         session.lab.now_us() + layout.patience_us() + layout.work_us() + layout.pod_us + 30 * SECOND_US;

@@ -6,10 +6,11 @@ use crate::measurement::{Measurement, Symptom};
 use crate::probe::workload_name;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::kubernetes::Addresses;
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::scenario::{Command, TimeCommand, TimedCommand, When, parse_line};
 use vitrine_files::redact::hide_invalid_lines;
 
-use vitrine_core::sim::{Action, Fault, Scenario, Shape, World};
+use vitrine_core::sim::{Action, Scenario, Shape, World};
 use vitrine_files::outgoing::{Replacements, StandIn};
 use vitrine_lab::task::yield_now;
 
@@ -61,12 +62,10 @@ impl Prologue {
 
         for record in world.actions() {
             let Some(action) = stand_in.action(&record.action, record.at_us).ok()? else { continue };
-            if let (
-                Action::StartWorkload { workload: old, .. },
-                Action::StartWorkload { workload: new, .. },
-            ) = (&record.action, &action)
+            if let (Op::StartWorkload { workload: old, .. }, Op::StartWorkload { workload: new, .. }) =
+                (record.action.op(), action.op())
             {
-                passwords.insert(old.password.clone(), new.password.clone());
+                passwords.insert(old.password, new.password);
             }
             scenario.steps.push(step(record.at_us, action));
         }
@@ -103,21 +102,21 @@ impl Prologue {
         let mut scenario =
             Scenario { title: symptom.cause.title().into(), ..self.with_addresses(*addresses) };
         for record in script.iter().filter(|record| record.at_us < symptom.at_us) {
-            let mut action = record.action.clone();
-            match (&mut action, &self.replacements) {
-                (Action::StartWorkload { workload, .. }, Some(_)) => {
+            let mut op = record.action.op();
+            match (&mut op, &self.replacements) {
+                (Op::StartWorkload { workload, .. }, Some(_)) => {
                     workload.password = self.passwords.get(&workload.password).cloned().unwrap_or_default();
                 }
-                (Action::TypeLine { line, .. }, Some(replacements)) => *line = replacements.in_line(line),
-                (Action::Fault { fault: Fault::Partition { shape: Shape::Groups { groups } }, .. }, _) => {
+                (Op::TypeLine { line, .. }, Some(replacements)) => *line = replacements.in_line(line),
+                (Op::Fault { fault: FaultKind::Partition { shape: Shape::Groups { groups } }, .. }, _) => {
                     groups.iter_mut().for_each(|group| group.retain(|host| !omitted.contains(host)));
                 }
                 _ => {}
             }
-            scenario.steps.push(step(record.at_us, action));
+            scenario.steps.push(step(record.at_us, op.into()));
         }
         scenario.steps.retain(|step| {
-            !matches!(&step.what, Command::Act(Action::StartWorkload { name, .. } | Action::StopWorkload { name }) if omitted.contains(name))
+            !matches!(step.what.op(), Some(Op::StartWorkload { name, .. } | Op::StopWorkload { name }) if omitted.contains(&name))
         });
         let is_later = |step: &TimedCommand| matches!(step.when, When::At { us } if us > *start_us);
         if let Some(first) = scenario.steps.iter().position(is_later).filter(|_| *start_us > 0) {

@@ -80,7 +80,7 @@ fn a_scenario_that_ends_with_an_outage_expects_no_later_errors() {
     let mut session = finish(Baseline::measure(Lab::new(world(&["nodes A1"])))).unwrap().session;
     let mut proofs = Vec::new();
     for down_s in [6, 4] {
-        session.lab.act(Fault::Kill { node: "A1".into() }.lasting(down_s * SECOND_US)).unwrap();
+        session.lab.act(Fault::Kill { node: "A1".into() }.lasting(down_s * SECOND_US).op()).unwrap();
         finish(session.advance((down_s + 3) * SECOND_US)).unwrap();
         let (probe, lab) = (&session.probes[0], &session.lab);
         proofs.push(probe.proof_until(&lab.world, probe.longest_gap(lab.now_us()).to_us));

@@ -4,8 +4,9 @@ use crate::SECOND_US;
 use crate::lab::Step;
 use crate::trial::{TICK_US, Trial};
 use vitrine_core::config::Config;
-use vitrine_core::sim::fault::DnsTrouble;
-use vitrine_core::sim::{Action, Fault, Link, Scope};
+use vitrine_core::sim::Link;
+use vitrine_core::sim::fault::{ANY_HOST, DnsTrouble};
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_lab::layout::config_of;
 
 /// How long replicas are disconnected in a short break.
@@ -44,7 +45,7 @@ impl Trial<'_> {
             let lab = &mut self.session.lab;
             let Some(master) = lab.world.master_followed_by(replica) else { continue };
             let link = Link::both(&lab.name(master), &lab.name(replica));
-            lab.act(Action::ResetConnections { link: link.clone(), channel: None })?;
+            lab.act(Op::ResetConnections { link: link.clone(), channel: None })?;
             // The cut must follow the resets, which it would drop, and precede the next handshake.
             let net = &lab.world.setup().net;
             let (step_us, until_us) = (net.latency_us + net.jitter_us + 100, lab.now_us() + BREAK_US);
@@ -56,17 +57,18 @@ impl Trial<'_> {
                     return Err(format!("the connection of {} could not be reset", lab.name(replica)));
                 }
             }
-            lab.act(Fault::Cut { link }.lasting(BREAK_US))?;
+            lab.act(FaultKind::Cut { link }.lasting(BREAK_US))?;
         }
         self.session.advance(BREAK_US).await
     }
 
     /// Takes the master down while every lookup hangs.
     pub async fn hang_resolver(&mut self) -> Step {
-        self.session.lab.act(Fault::dns(DnsTrouble::Hang, None, None))?;
+        let hang = FaultKind::Dns { trouble: DnsTrouble::Hang, name: ANY_HOST.into(), host: ANY_HOST.into() };
+        self.session.lab.act(hang.now())?;
         self.case.nodes.iter().try_for_each(|&node| self.session.lab.keep_down(node))?;
         self.hold(0).await?;
-        self.session.lab.act(Action::Heal { scope: Scope::dns() })?;
+        self.session.lab.act(Op::HealDns)?;
         self.start_each()
     }
 }

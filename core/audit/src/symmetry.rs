@@ -8,8 +8,9 @@ use crate::baseline::Baseline;
 use crate::cause::Cause;
 use crate::pods;
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::view::NodeEntry;
-use vitrine_core::sim::{Action, Scope, World};
+use vitrine_core::sim::{Scope, World};
 use vitrine_core::version::Version;
 use vitrine_lab::layout::{Layout, config_of};
 use vitrine_lab::task::yield_now;
@@ -45,15 +46,13 @@ fn sorted<T: Ord>(values: impl Iterator<Item = T>) -> Vec<T> {
 
 /// Returns the names of the nodes whose disks may hold damage that no setting shows.
 fn tampered(world: &World) -> OrdSet<String> {
-    let node_of = |action: &Action| match action {
-        Action::FlipBits { node, .. } | Action::Upload { node, .. } | Action::DeleteFile { node, .. } => {
-            Some(node.clone())
-        }
-        Action::CopyFile { to, .. } => Some(to.clone()),
-        Action::Fault { fault, .. } => fault.node().filter(|_| matches!(fault.scope(), Scope::Disk { .. })),
+    let node_of = |op| match op {
+        Op::FlipBits { node, .. } | Op::Upload { node, .. } | Op::DeleteFile { node, .. } => Some(node),
+        Op::CopyFile { to, .. } => Some(to),
+        Op::Fault { fault, .. } => fault.node().filter(|_| matches!(fault.scope(), Scope::Disk { .. })),
         _ => None,
     };
-    world.actions().iter().filter_map(|record| node_of(&record.action)).collect()
+    world.actions().iter().filter_map(|record| node_of(record.action.op())).collect()
 }
 
 /// Returns a directive without the node's own names and addresses.

@@ -11,7 +11,8 @@ use crate::probe::{Session, workload_name};
 use crate::{Failure, Options, SECOND_US, TargetKind};
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::kubernetes::Addresses;
-use vitrine_core::sim::{Action, Direction, Fault, Link, Scope, Shape, Unsynced, Workload, World};
+use vitrine_core::sim::model::{FaultKind, Op};
+use vitrine_core::sim::{Direction, Link, Scope, Shape, Unsynced, Workload, World};
 use vitrine_lab::health::pods::problems;
 use vitrine_lab::health::{Aspect, Problem};
 use vitrine_lab::scale::{machine, restarts_after_kill};
@@ -157,12 +158,12 @@ impl Trial<'_> {
     }
 
     /// Applies an action to each failing node that it fits.
-    fn act_on_each(&mut self, action: impl Fn(String) -> Action) -> Step {
+    fn act_on_each(&mut self, action: impl Fn(String) -> Op) -> Step {
         for &node in &self.case.nodes {
             let action = action(self.session.lab.name(node));
             // A supervisor or the OOM killer may have started or stopped the node meanwhile.
             let is_alone = machine(self.world(), node) == Default::default() && !self.world().is_pod(node);
-            if is_alone || self.world().can(&action).is_ok() {
+            if is_alone || self.world().can(&action.clone().into()).is_ok() {
                 self.session.lab.act(action)?;
             }
         }
@@ -170,7 +171,7 @@ impl Trial<'_> {
     }
 
     pub fn start_each(&mut self) -> Step {
-        self.act_on_each(|node| Action::Start { node })
+        self.act_on_each(|node| Op::Start { node })
     }
 
     /// Returns how long a node may take to exit after SIGTERM.
@@ -214,7 +215,7 @@ impl Trial<'_> {
             for &replica in shard.replicas.iter().filter(|replica| !self.case.nodes.contains(replica)) {
                 let lab = &mut self.session.lab;
                 let link = Link { a: lab.name(shard.master), b: lab.name(replica), dir: Direction::Forward };
-                lab.act(Fault::Cut { link }.lasting(LAG_US))?;
+                lab.act(FaultKind::Cut { link }.lasting(LAG_US))?;
             }
         }
         Ok(())
@@ -233,9 +234,9 @@ impl Trial<'_> {
                 self.replace_pods().await
             }
             Failure::Pause => {
-                self.act_on_each(|node| Fault::Pause { node }.now())?;
+                self.act_on_each(|node| FaultKind::Pause { node }.now())?;
                 self.hold(0).await?;
-                self.act_on_each(|node| Action::Resume { node })
+                self.act_on_each(|node| Op::Resume { node })
             }
             Failure::Kill | Failure::QuickRestart | Failure::PowerLoss | Failure::LostDisk => {
                 self.crash().await
@@ -251,8 +252,10 @@ impl Trial<'_> {
             if configs.all(|config| config.aof_load_truncated) { Unsynced::Lost } else { Unsynced::Prefix };
         self.burst(self.hit_shards()).await?;
         match self.case.failure {
-            Failure::Kill | Failure::QuickRestart => self.act_on_each(|node| Fault::Kill { node }.now())?,
-            _ => self.act_on_each(|node| Fault::PowerLoss { node, unsynced }.now())?,
+            Failure::Kill | Failure::QuickRestart => {
+                self.act_on_each(|node| FaultKind::Kill { node }.now())?
+            }
+            _ => self.act_on_each(|node| FaultKind::PowerLoss { node, unsynced }.now())?,
         }
         match self.case.failure {
             Failure::QuickRestart => self.session.advance(RESTART_US).await?,
@@ -261,7 +264,7 @@ impl Trial<'_> {
             _ => self.hold(0).await?,
         }
         if self.case.failure == Failure::LostDisk {
-            self.act_on_each(|node| Action::WipeDisk { node })?;
+            self.act_on_each(|node| Op::WipeDisk { node })?;
         }
         self.start_each()
     }
@@ -280,7 +283,7 @@ impl Trial<'_> {
         };
         let probes = self.session.probes.iter().map(|probe| probe.name.clone()).collect();
         let groups = vec![[side(true), clients.clone()].concat(), [side(false), probes].concat()];
-        self.session.lab.act(Fault::Partition { shape: Shape::Groups { groups } })?;
+        self.session.lab.act(FaultKind::Partition { shape: Shape::Groups { groups } }.now())?;
         let has_sentinels = shards.iter().any(|&shard| !layout.shards[shard].sentinels.is_empty());
         self.hold(if has_sentinels { SPLIT_US.max(layout.lag_us + 6 * SECOND_US) } else { 0 }).await?;
         for (shard, name) in shards.into_iter().zip(clients) {
@@ -290,16 +293,16 @@ impl Trial<'_> {
             }
             self.session.lab.stop_workload(&name)?;
         }
-        self.session.lab.act(Action::Heal { scope: Scope::Network }).map(drop)
+        self.session.lab.act(Op::Heal { scope: Scope::Network }).map(drop)
     }
 
     async fn fill_disk(&mut self) -> Step {
-        self.act_on_each(|node| Fault::DiskFull { node, free_bytes: 0 }.now())?;
+        self.act_on_each(|node| FaultKind::DiskFull { node, free_bytes: 0 }.now())?;
         // The last page of the AOF still has room, which the burst uses up.
         self.burst(self.case.nodes.iter().filter_map(|&node| self.baseline.layout.shard_of(node)).collect())
             .await?;
         self.hold(0).await?;
-        self.act_on_each(|node| Action::Heal { scope: Scope::Disk { node } })?;
+        self.act_on_each(|node| Op::Heal { scope: Scope::Disk { node } })?;
         self.exited =
             self.case.nodes.iter().copied().filter(|&node| self.world().trouble_of(node).is_some()).collect();
         if self.exited.is_empty() { Ok(()) } else { self.start_each() }
@@ -310,18 +313,18 @@ impl Trial<'_> {
         let is_running = |trial: &Trial, node: u32| trial.world().trouble_of(node).is_none();
         for &node in nodes {
             if is_running(self, node) {
-                self.session.lab.act(Fault::Shutdown { node: self.session.lab.name(node) })?;
+                self.session.lab.act(FaultKind::Shutdown { node: self.session.lab.name(node) }.now())?;
             }
         }
         let began_us = self.now_us();
         while let Some(&node) = nodes.iter().find(|&&node| is_running(self, node)) {
             if self.now_us() >= began_us + self.stop_us(node) {
-                self.session.lab.act(Fault::Kill { node: self.session.lab.name(node) })?;
+                self.session.lab.act(FaultKind::Kill { node: self.session.lab.name(node) }.now())?;
             }
             self.session.advance(RESTART_US).await?;
         }
         let lab = &mut self.session.lab;
-        nodes.iter().try_for_each(|&node| lab.act(Action::Start { node: lab.name(node) }).map(drop))
+        nodes.iter().try_for_each(|&node| lab.act(Op::Start { node: lab.name(node) }).map(drop))
     }
 
     /// Restarts one node at a time, and stops at the first that does not recover.
@@ -334,7 +337,7 @@ impl Trial<'_> {
                 self.shut_down(&[node]).await?;
             } else {
                 let node = self.session.lab.name(node);
-                self.session.lab.act(Action::Restart { node, conf: None, empty_disk: false })?;
+                self.session.lab.act(Op::restart(node, None))?;
             }
             while starts(self) == before && self.now_us() < until_us {
                 self.session.advance(TICK_US).await?;

@@ -4,8 +4,9 @@
 use super::{Place, SECOND};
 use vitrine_core::cost::Work;
 use vitrine_core::sim::check;
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
-use vitrine_core::sim::{Action, Fault, Setup, World};
+use vitrine_core::sim::{Setup, World};
 
 /// After so many seconds a large cluster that is not whole yet is given up.
 const STARTING_MAX_S: f64 = 900.0;
@@ -167,13 +168,13 @@ fn drill_ms(place: &Place, seed: i32) -> f64 {
     let load = Workload { pace: Pace::Open { per_second: 100 }, retries_max: 1000, ..Workload::default() };
     world.start_workload("load", load).expect("the workload is sound");
     world.run_for(2 * SECOND);
-    world.act(Fault::Kill { node: "A1".into() }.now()).expect("it runs");
+    world.apply(FaultKind::Kill { node: "A1".into() }.now()).expect("it runs");
     let promoted =
         |world: &World| world.node("A2").is_some_and(|n| n.cluster().is_some_and(|c| c.is_master()));
     while !promoted(&world) {
         world.run_for(SECOND / 10);
     }
-    world.act(Action::Start { node: "A1".into() }).expect("it is dead");
+    world.apply(Op::Start { node: "A1".into() }).expect("it is dead");
     let follows = |world: &World| world.node("A1").is_some_and(|n| n.status().master.is_some_and(|m| m.up));
     while !follows(&world) {
         world.run_for(SECOND / 10);

@@ -6,10 +6,11 @@ use crate::files::{Collected, Host, Remarks, reworded};
 use crate::request::{EVENTS_MAX, Request};
 use std::collections::BTreeMap;
 use vitrine_core::sim::machine::{ALL_NODES, MachineChange};
-use vitrine_core::sim::scenario::{Command, Scenario, TimedCommand};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::{Scenario, TimedCommand};
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::Setup as Nodes;
-use vitrine_core::sim::{Action, Life, World};
+use vitrine_core::sim::{Life, World};
 use vitrine_core::version::Version;
 use vitrine_data::SECOND_US;
 use vitrine_files::gaps::{self, Gaps};
@@ -60,7 +61,7 @@ fn build(servers: &Servers, host: &dyn Host, remarks: &mut Remarks) -> Result<So
         ready.setup.wall_us = host.wall_us();
     }
     let zones = ready.zones.into_iter().filter_map(|action| match action {
-        Action::Zone { zone, nodes } => Some((zone, nodes)),
+        Op::Zone { zone, nodes } => Some((zone, nodes)),
         _ => None,
     });
     Ok(Source::Servers { nodes: Box::new(ready.setup), images: ready.images, zones: zones.collect() })
@@ -84,7 +85,7 @@ fn start(mut world: World) -> Result<World, String> {
             && !world.nodes().flatten().any(|node| node.status().loading)
         {
             for node in world.setup().nodes.clone() {
-                world.act(Action::SyncDisk { node: node.name })?;
+                world.apply(Op::SyncDisk { node: node.name })?;
             }
             return Ok(world);
         }
@@ -129,8 +130,7 @@ fn play(scenario: &Scenario) -> Result<World, String> {
         return Err(format!("The scenario of the setup fails at `{line}`: {}", failed.why));
     }
     // A scenario with commands has chosen the state to start from.
-    let is_header =
-        |step: &TimedCommand| step.is_file() || matches!(step.what, Command::Act(Action::Zone { .. }));
+    let is_header = |step: &TimedCommand| step.is_file() || matches!(step.what.op(), Some(Op::Zone { .. }));
     if scenario.steps.iter().all(is_header) { start(world) } else { Ok(world) }
 }
 
@@ -236,7 +236,7 @@ impl Setup {
         for change in &self.machines {
             let failed =
                 |why| format!("Cannot apply `{change}`: {why}. Check --size, --keys, --writes and --memory.");
-            world.act(Action::set_machine(ALL_NODES, change)).map_err(failed)?;
+            world.apply(Op::SetMachine { node: ALL_NODES.into(), change: change.clone() }).map_err(failed)?;
         }
         Ok(world)
     }
@@ -246,7 +246,7 @@ impl Setup {
             Source::Servers { nodes, images, zones } => {
                 let mut world = World::restore(for_first_start((**nodes).clone()), images, nodes.wall_us)?;
                 for (zone, nodes) in zones.clone() {
-                    world.act(Action::Zone { zone, nodes })?;
+                    world.apply(Op::Zone { zone, nodes })?;
                 }
                 start(world)
             }

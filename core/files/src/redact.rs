@@ -5,9 +5,10 @@ use crate::incoming::{is_directive, words};
 use crate::outgoing::StandIn;
 use vitrine_core::config::Config;
 use vitrine_core::sim::files::FileBody;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Head};
 use vitrine_core::sim::sentinels::CONF_MARK;
-use vitrine_core::sim::{Action, Scenario, World};
+use vitrine_core::sim::{Scenario, World};
 use vitrine_core::version::Version;
 
 /// The options of a `sentinel` line.
@@ -76,23 +77,31 @@ pub fn without_secrets(world: &World) -> Result<Scenario, String> {
     Ok(scenario)
 }
 
+fn hide_in_file(path: &str, body: &mut FileBody) {
+    let FileBody::Bytes(bytes) = body else { return };
+    let Ok(mut text) = String::from_utf8(bytes.to_vec()) else { return };
+    if path == vitrine_core::sim::setup::CONF_PATH {
+        hide_in_conf(&mut text);
+    } else if text.trim_start().starts_with("user ") {
+        text = text.lines().map(|line| hide_in_rules(line) + "\n").collect();
+    }
+    *body = text.into_bytes().into();
+}
+
 /// Hides the invalid lines in all configuration and ACL files of a scenario.
 pub fn hide_invalid_lines(scenario: &mut Scenario) {
     scenario.setup.nodes.iter_mut().for_each(|node| hide_in_conf(&mut node.conf));
     for step in &mut scenario.steps {
         match &mut step.what {
-            Command::Head(Head::File { path, body, .. })
-            | Command::Act(Action::Upload { path, body, .. }) => {
-                let FileBody::Bytes(bytes) = body else { continue };
-                let Ok(mut text) = String::from_utf8(bytes.to_vec()) else { continue };
-                if path == vitrine_core::sim::setup::CONF_PATH {
-                    hide_in_conf(&mut text);
-                } else if text.trim_start().starts_with("user ") {
-                    text = text.lines().map(|line| hide_in_rules(line) + "\n").collect();
-                }
-                *body = text.into_bytes().into();
+            Command::Head(Head::File { path, body, .. }) => hide_in_file(path, body),
+            Command::Act(action) => {
+                action.written_conf_mut().into_iter().for_each(hide_in_conf);
+                action.edit(|op| {
+                    if let Op::Upload { path, body, .. } = op {
+                        hide_in_file(path, body);
+                    }
+                });
             }
-            Command::Act(action) => action.written_conf_mut().into_iter().for_each(hide_in_conf),
             _ => {}
         }
     }

@@ -1,6 +1,7 @@
 //! Faults and node names as labels and as scenario text.
 
-use vitrine_core::sim::fault::{Direction, Fault};
+use vitrine_core::sim::fault::Direction;
+use vitrine_core::sim::model::FaultKind;
 use vitrine_core::sim::scenario::tool::Tool;
 use vitrine_core::sim::scenario::{Verb, table};
 
@@ -16,7 +17,7 @@ pub fn row_with(icon: &str) -> Option<u8> {
 
 /// Returns a fault's label. On a link the icon already shows its kind, so the verb is omitted unless nothing
 /// else is left.
-pub fn label(fault: &Fault, on_link: bool) -> String {
+pub fn label(fault: &FaultKind, on_link: bool) -> String {
     let (verb, much) = fault.brief();
     let Some(link) = fault.link().filter(|_| on_link) else {
         return format!("{verb} {much}").trim_end().to_owned();

@@ -16,7 +16,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::app::AppState;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::recorder::Recorder;
 use vitrine_core::sim::scenario::{Command, Scenario, TimeCommand, TimedCommand, When};
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
@@ -169,8 +169,8 @@ impl Rehearsal {
     }
 
     /// Applies an action to the world.
-    pub fn act(&mut self, action: impl Into<Action>) -> Run<Option<u32>> {
-        self.world.act(action.into()).map_err(|why| format!("The simulator cannot do this: {why}.").into())
+    pub fn act(&mut self, op: Op) -> Run<Option<u32>> {
+        self.world.apply(op).map_err(|why| format!("The simulator cannot do this: {why}.").into())
     }
 
     /// Records that the current line is about to change a server. Later events are attributed to this step.
@@ -341,7 +341,7 @@ impl Rehearsal {
     pub async fn warm_up(&mut self) -> Run<()> {
         for app in self.world.apps().into_iter().filter(|app| app.state == AppState::Running) {
             self.remarks.push(format!("The code `{}` did not run during the check.", app.name));
-            self.act(Action::StopApp { name: app.name })?;
+            self.act(Op::StopApp { name: app.name })?;
         }
         self.wait_for_first_pods().await?;
         self.wait_until_stable(self.variation.start_delay_us(), READY_US_MAX).await?;
@@ -394,8 +394,8 @@ impl Rehearsal {
             time(u64::from(workload.timeout_ms) * 1000)
         );
         let starts = ["load", "runbook-load"]
-            .map(|name| Action::StartWorkload { name: name.into(), workload: Box::new(workload.clone()) });
-        let is_free = self.world.can(&starts[0]).is_ok();
+            .map(|name| Op::StartWorkload { name: name.into(), workload: Box::new(workload.clone()) });
+        let is_free = self.world.can(&starts[0].clone().into()).is_ok();
         self.act(starts[usize::from(!is_free)].clone()).map(|_| remark)
     }
 

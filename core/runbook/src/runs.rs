@@ -12,7 +12,7 @@ use super::words::count;
 use super::{Inputs, Level, Report, Run, SECOND_US, Verdict, shell};
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
 use vitrine_core::sim::world::World;
@@ -90,7 +90,7 @@ impl Rehearsal {
             read_percent: 0,
             ..self.logged_in_workload()
         });
-        if is_running || self.world.act(Action::StartWorkload { name: PEAK.into(), workload }).is_ok() {
+        if is_running || self.world.apply(Op::StartWorkload { name: PEAK.into(), workload }).is_ok() {
             self.variation.peak_until_us = Some(self.now_us() + LEAD_US + TRAIL_US);
             self.advance(if is_running { 0 } else { LEAD_US }).await?;
         }

@@ -16,7 +16,6 @@ use vitrine_core::cluster::view::{ClusterView, ElectionView};
 use vitrine_core::event::Opinion;
 use vitrine_core::node::status::NodeStatus;
 use vitrine_core::sim::fault::{FaultEntry, Scope};
-use vitrine_core::sim::scenario::line_of;
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
@@ -571,13 +570,13 @@ fn faults(world: &World, entries: &[NodeEntry]) -> Vec<ActiveFault> {
         };
         out.push(ActiveFault {
             icon: fault.icon.to_owned(),
-            label: label(&fault.fault, nodes.len() == 2),
+            label: label(&fault.fault.kind(), nodes.len() == 2),
             text: fault.text.clone(),
             nodes,
             since_us: fault.since_us,
             until_us: fault.until_us,
             undo: format!("end {}", fault.number),
-            line: line_of(&fault.fault.clone().now()),
+            line: fault.fault.kind().now().to_string(),
             sides: fault.sides.clone(),
         });
     }

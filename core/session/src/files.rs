@@ -6,7 +6,8 @@ use crate::device;
 use crate::engine::Engine;
 use crate::memory::Memory;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
-use vitrine_core::sim::{Action, World};
+use vitrine_core::sim::World;
+use vitrine_core::sim::model::Op;
 use vitrine_files::gaps::Gaps;
 use vitrine_files::incoming::{
     Brought, Build, Change, Choice, Fit, Found, Incoming, KeySet, Kind, Layout, Note, Obstacle, Offer,
@@ -67,7 +68,7 @@ pub enum FilesProgress {
     /// A new world was built: the request ID, and the world.
     Made(u32, Result<Box<Engine>, String>),
     /// An import into the displayed world was read: the request ID, and the actions to execute.
-    Read(u32, Result<Vec<Action>, String>),
+    Read(u32, Result<Vec<Op>, String>),
 }
 
 impl FileImport {

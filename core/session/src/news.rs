@@ -5,7 +5,7 @@
 
 use vitrine_collections::OrdSet;
 use vitrine_core::event::{Event, Opinion};
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::trace::explain::action_words;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
@@ -60,8 +60,9 @@ impl News {
     /// Records a change that may have no mark. `by_id` finds a node by its node ID.
     pub fn follow(&mut self, world: &World, change: &TapeChange, by_id: impl Fn(&str) -> Option<u32>) {
         let text = match (&change.what, change.node) {
-            (TapeKind::Action { action: Action::TypeLine { terminal, line } }, _) => {
-                Some(action_words(&Action::TypeLine { terminal: *terminal, line: masked(line) }))
+            (TapeKind::Action { action }, _) => {
+                let Op::TypeLine { terminal, line } = action.op() else { return };
+                Some(action_words(&Op::TypeLine { terminal, line: masked(&line) }.into()))
             }
             (TapeKind::Process { life: Life::Exited { .. } | Life::Refused { .. } }, Some(node)) => {
                 Some(format!("{} has exited", name(world, node)))

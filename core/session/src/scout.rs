@@ -5,6 +5,7 @@ use crate::memory::lanes::action_mark;
 use std::mem::discriminant;
 use vitrine_core::event::Event;
 use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Player, Scenario, TimeCommand, TimedCommand, When};
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
@@ -251,19 +252,19 @@ fn of_change(world: &World, change: &TapeChange) -> Option<Happening> {
 }
 
 fn of_action(action: &Action) -> Option<Happening> {
-    use Action as A;
-    Some(match action {
-        A::StopWorkload { .. } | A::StopApp { .. } | A::StopMovingSlots => return None,
-        A::TypeLine { .. }
-        | A::Send { .. }
-        | A::StartWorkload { .. }
-        | A::StartApp { .. }
-        | A::MoveSlots { .. }
-        | A::WriteConf { .. }
-        | A::AddNode { .. }
-        | A::Upload { .. }
-        | A::CopyFile { .. } => Happening::Command(clause(action)),
-        A::Start { .. } | A::Resume { .. } | A::Heal { .. } | A::EndFault { .. } => {
+    Some(match action.op() {
+        Op::StopWorkload { .. } | Op::StopApp { .. } | Op::StopMovingSlots => return None,
+        Op::TypeLine { .. }
+        | Op::Send { .. }
+        | Op::StartWorkload { .. }
+        | Op::StartApp { .. }
+        | Op::MoveSlots { .. }
+        | Op::WriteConf { .. }
+        | Op::SetMachine { .. }
+        | Op::AddNode { .. }
+        | Op::Upload { .. }
+        | Op::CopyFile { .. } => Happening::Command(clause(action)),
+        Op::Start { .. } | Op::Resume { .. } | Op::Heal { .. } | Op::HealDns | Op::EndFault { .. } => {
             Happening::Repair(action_mark(action)?.0, clause(action))
         }
         _ => Happening::Fault(action_mark(action)?.0, clause(action)),

@@ -5,7 +5,8 @@
 use std::collections::VecDeque;
 use vitrine_collections::OrdMap;
 use vitrine_core::resp::{Value, encode_command};
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::Host;
 use vitrine_core::sim::testbed::redirection;
 use vitrine_core::sim::timeline::Timeline;
 use vitrine_core::sim::world::World;
@@ -184,7 +185,7 @@ impl Script {
         let is_connected =
             self.node.as_deref() == Some(node) && time.world().client_ended(self.client).is_none();
         if !is_connected {
-            let _ = time.act(Action::Connect { client: self.client, node: node.to_owned() });
+            let _ = time.apply(Op::Connect { client: self.client, node: node.to_owned() });
             time.take_replies(self.client);
             self.node = Some(node.to_owned());
             self.in_multi = false;
@@ -197,7 +198,7 @@ impl Script {
         running.checking = true;
         let mut bytes = Vec::new();
         encode_command(&mut bytes, &["PING"]);
-        let _ = time.act(Action::Send { client: self.client, bytes });
+        let _ = time.apply(Op::Send { client: self.client, bytes });
     }
 
     /// Sends the command itself.
@@ -217,7 +218,7 @@ impl Script {
         } else if is("EXEC") || is("DISCARD") {
             self.in_multi = false;
         }
-        let _ = time.act(Action::Send { client: self.client, bytes });
+        let _ = time.apply(Op::Send { client: self.client, bytes });
     }
 
     fn poll(&mut self, time: &mut Timeline, out: &mut Vec<Answered>) {
@@ -298,12 +299,12 @@ impl Script {
 
 /// Adds a client. If the name is taken, as in a run that a script recorded, it gets a number.
 fn add_client(time: &mut Timeline, name: &str) -> Result<u32, String> {
-    let mut made = time.act(Action::AddClient { name: name.to_owned() });
+    let mut made = time.apply(Op::AddClient { name: name.to_owned() });
     for number in 2.. {
         if !made.as_ref().is_err_and(|why| why.contains("is taken")) {
             break;
         }
-        made = time.act(Action::AddClient { name: format!("{name}-{number}") });
+        made = time.apply(Op::AddClient { name: format!("{name}-{number}") });
     }
     made?.ok_or_else(|| "No client was created.".to_owned())
 }

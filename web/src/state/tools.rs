@@ -4,7 +4,7 @@ use crate::browser::preferences;
 use crate::state::view_options::Panel;
 use serde::{Deserialize, Serialize};
 use vitrine_collections::OrdSet;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::Command;
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::text::{Lesson, PanelName, Task};
@@ -84,7 +84,7 @@ impl Tool {
 
 /// Whether a `code` line of the lesson has been run by now.
 fn has_run_code(lesson: &Lesson, state: &LessonState) -> bool {
-    let is_code = |command: &Command| matches!(command, Command::Act(Action::StartApp { .. }));
+    let is_code = |command: &Command| matches!(command.op(), Some(Op::StartApp { .. }));
     let runs_code = |task: &Task| matches!(task, Task::Line(line) if is_code(&line.command));
     let (before, rest) = lesson.steps.split_at(lesson.steps.len().min(state.step as usize));
     let mut present = rest.iter().take(1).flat_map(|step| step.tasks.iter().zip(&state.tasks));

@@ -6,8 +6,9 @@ use crate::lab::Step;
 use crate::measurement::{Harm, Symptom};
 use crate::trial::{TICK_US, Trial};
 use crate::{Failure, SECOND_US};
+use vitrine_core::sim::Target;
 use vitrine_core::sim::kubernetes::{Kind, PodStatus, ShellResult, UNSUPPORTED};
-use vitrine_core::sim::{Action, Target};
+use vitrine_core::sim::model::Op;
 use vitrine_data::numbers::{names, time};
 use vitrine_kubernetes::manifest::Update;
 use vitrine_lab::health::pods::unready;
@@ -45,8 +46,8 @@ impl Trial<'_> {
     /// Runs kubectl. Returns `None` if it still waits when the pods have stalled.
     async fn kubectl(&mut self, args: String) -> Step<Option<ShellResult>> {
         let lab = &mut self.session.lab;
-        let terminal = lab.act(Action::OpenTerminal { target: Target::Cluster })?.ok_or("no terminal")?;
-        lab.act(Action::TypeLine { terminal, line: format!("kubectl {args}") })?;
+        let terminal = lab.act(Op::OpenTerminal { target: Target::Cluster })?.ok_or("no terminal")?;
+        lab.act(Op::TypeLine { terminal, line: format!("kubectl {args}") })?;
         let has_ended = self.wait_until(|trial| !trial.world().terminal_busy(terminal)).await?;
         match self.world().shell_result(terminal).filter(|_| has_ended) {
             Some(result) if result.status == UNSUPPORTED => Err(format!("`kubectl {args}` is not simulated")),

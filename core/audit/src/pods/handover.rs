@@ -8,8 +8,8 @@ use crate::SECOND_US;
 use crate::baseline::Baseline;
 use crate::lab::Step;
 use crate::trial::Trial;
-use vitrine_core::sim::Action;
 use vitrine_core::sim::machine::{MachineChange, MachinePart};
+use vitrine_core::sim::model::Op;
 use vitrine_lab::layout::config_of;
 use vitrine_lab::scale::machine;
 
@@ -66,10 +66,8 @@ impl Pings {
         let mut quiet = machine(&lab.world, overlap.master);
         if let Some(size) = quiet.size.as_mut().filter(|it| it.write_bytes_per_s > 0) {
             size.write_bytes_per_s = 0;
-            lab.act(Action::set_machine(
-                &lab.name(overlap.master),
-                &MachineChange::to(MachinePart::Size, &quiet),
-            ))?;
+            let change = MachineChange::to(MachinePart::Size, &quiet);
+            lab.act(Op::SetMachine { node: lab.name(overlap.master), change })?;
         }
         let mut last = None;
         // A Sentinel's hello message may hide one PING.

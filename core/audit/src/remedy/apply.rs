@@ -6,10 +6,11 @@ use crate::names::{lines_with_names, with_address};
 use crate::{Diff, Fix, SECOND_US};
 use vitrine_core::config::lookup_in;
 use vitrine_core::config::text::{quote, split_args};
+use vitrine_core::sim::World;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::startup::ADOPTED;
-use vitrine_core::sim::{Action, World};
 use vitrine_core::version::Version;
 use vitrine_data::numbers::names;
 use vitrine_data::secrets::{Secret, secrets};
@@ -67,7 +68,7 @@ fn free_name(world: &World, stem: &str) -> String {
 
 fn add_node(lab: &mut Lab, node: NewNode) -> Step<u32> {
     let name = node.name.clone();
-    lab.act(Action::AddNode { node: Box::new(node) })?;
+    lab.act(Op::AddNode { node: Box::new(node), version: None })?;
     lab.world.node_index(&name).ok_or_else(|| "the node was not added".into())
 }
 
@@ -144,7 +145,7 @@ async fn set(lab: &mut Lab, node: u32, directive: &str, value: &str) -> Step<Lin
     let conf: String =
         before.lines().filter(|it| !is_old(it)).chain([&*line]).map(|it| format!("{it}\n")).collect();
     let lines = changes(&before, &conf, |_| true);
-    lab.act(Action::WriteConf { node: lab.name(node), conf })?;
+    lab.act(Op::WriteConf { node: lab.name(node), conf })?;
     Ok(lines)
 }
 
@@ -165,7 +166,7 @@ async fn use_addresses(lab: &mut Lab, node: u32) -> Step<Lines> {
     removed.retain(|line| !line.contains(" known-"));
     let added = removed.iter().filter_map(|line| with_address(world, line)).collect();
     let conf = Some(conf_with_addresses(world, node));
-    lab.act(Action::Restart { node: lab.name(node), conf, empty_disk: false })?;
+    lab.act(Op::restart(lab.name(node), conf))?;
     lab.advance(SECOND_US).await?;
     Ok((removed, added))
 }
@@ -176,7 +177,7 @@ async fn apply_edit(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
     // The user changes the container's source, so the next start keeps the fix.
     if let Some(node) = node.filter(|&node| !lab.world.startup_marks(node).is_empty()) {
         let conf = format!("{}\n{ADOPTED}\n", lab.world.conf_on_disk(node));
-        lab.act(Action::WriteConf { node: lab.name(node), conf })?;
+        lab.act(Op::WriteConf { node: lab.name(node), conf })?;
     }
     Ok((node, lines))
 }
@@ -200,9 +201,9 @@ async fn edit_node(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
         }
         Edit::RemoveLine { node, number } => {
             let before = lab.world.conf_on_disk(node);
-            lab.act(Action::WriteConf { node: lab.name(node), conf: without_line(&before, number) })?;
+            lab.act(Op::WriteConf { node: lab.name(node), conf: without_line(&before, number) })?;
             if lab.world.trouble_of(node).is_some() {
-                lab.act(Action::Start { node: lab.name(node) })?;
+                lab.act(Op::Start { node: lab.name(node) })?;
             }
             let line = redacted_line(before.lines().nth(number as usize - 1).unwrap_or_default());
             (
@@ -212,14 +213,14 @@ async fn edit_node(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
         }
         Edit::Machine { node, change } => {
             let name = lab.name(node);
-            lab.act(Action::set_machine(&name, &change))?;
+            lab.act(Op::SetMachine { node: name.clone(), change: change.clone() })?;
             (None, (Vec::new(), vec![format!("{} {name} {change}", change.part().verb())]))
         }
         Edit::Manifest(_) => return Err("the world has no manifest".into()),
         Edit::UseAddresses { node } => (Some(node), use_addresses(lab, node).await?),
         Edit::Move { node, zone } => {
             let (name, old) = (lab.name(node), lab.world.zone_of(node).unwrap_or_default().to_owned());
-            lab.act(Action::Zone { zone: zone.clone(), nodes: vec![name.clone()] })?;
+            lab.act(Op::Zone { zone: zone.clone(), nodes: vec![name.clone()] })?;
             (None, (vec![format!("{name}: zone {old}")], vec![format!("{name}: zone {zone}")]))
         }
         Edit::AddReplica { master } => (None, (Vec::new(), vec![add_replica(lab, master).await?])),

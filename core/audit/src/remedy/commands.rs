@@ -2,13 +2,14 @@
 
 use super::apply::{conf_line, conf_with_addresses, new_replica, new_sentinel, without_line, word};
 use super::{Edit, Remedy};
-use vitrine_core::sim::scenario::{Command, Whom, line_of, quote};
-use vitrine_core::sim::{Action, World, marks};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::{Command, Whom, quote};
+use vitrine_core::sim::{World, marks};
 
 fn commands(world: &World, edit: &Edit) -> Option<Vec<String>> {
     let name = |node: u32| world.name_of_host(node).to_owned();
     let say = |node: String, line: String| Command::Say { whom: Whom::Node(node), line }.to_string();
-    let act = |action: Action| vec![line_of(&action)];
+    let act = |op: Op| vec![op.to_string()];
     Some(match *edit {
         Edit::Set { node, directive, ref value } => vec![
             say(name(node), format!("CONFIG SET {directive} {}", word(value))),
@@ -21,23 +22,25 @@ fn commands(world: &World, edit: &Edit) -> Option<Vec<String>> {
         Edit::Rewrite { node } => vec![say(name(node), "CONFIG REWRITE".into())],
         Edit::RemoveLine { node, number } => {
             let conf = marks::strip(&without_line(&world.conf_on_disk(node), number));
-            act(Action::WriteConf { node: name(node), conf })
+            act(Op::WriteConf { node: name(node), conf })
         }
-        Edit::Move { node, ref zone } => act(Action::Zone { zone: zone.clone(), nodes: vec![name(node)] }),
-        Edit::Machine { node, ref change } => act(Action::set_machine(&name(node), change)),
+        Edit::Move { node, ref zone } => act(Op::Zone { zone: zone.clone(), nodes: vec![name(node)] }),
+        Edit::Machine { node, ref change } => {
+            act(Op::SetMachine { node: name(node), change: change.clone() })
+        }
         Edit::UseAddresses { node } => {
             let conf = Some(marks::strip(&conf_with_addresses(world, node)));
-            act(Action::Restart { node: name(node), conf, empty_disk: false })
+            act(Op::restart(name(node), conf))
         }
         Edit::AddReplica { master } => {
             let (node, master) = (new_replica(world, master).ok()?, name(master));
             let joins = [format!("MEET $ip({master}) $port({master})"), format!("REPLICATE $id({master})")];
             let joins = joins.iter().filter(|_| node.conf.is_none());
             let joins = joins.map(|words| say(node.name.clone(), format!("CLUSTER {words}"))).collect();
-            [act(Action::AddNode { node: Box::new(node) }), joins].concat()
+            [act(Op::AddNode { node: Box::new(node), version: None }), joins].concat()
         }
         Edit::AddSentinel { master, like } => {
-            act(Action::AddNode { node: Box::new(new_sentinel(world, master, like).ok()?) })
+            act(Op::AddNode { node: Box::new(new_sentinel(world, master, like).ok()?), version: None })
         }
     })
 }

@@ -8,8 +8,8 @@ use crate::task::{Progress, Running, Task, Work};
 use serde_json::json;
 use std::cell::Cell;
 use std::rc::Rc;
-use vitrine_core::sim::Action;
 use vitrine_core::sim::app::{Runner, Turn};
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Condition, Player, Remark, Scenario, text_from_link};
 use vitrine_core::version::Version;
 use vitrine_data::Verdict;
@@ -82,8 +82,8 @@ pub fn on_version(scenario: Scenario, version: Option<Version>) -> Result<Scenar
 }
 
 /// If the command starts JavaScript, returns the recording of what it sent, which may be empty.
-pub fn starts_code(command: &Command) -> Option<&str> {
-    if let Command::Act(Action::StartApp { sent, .. }) = command { Some(sent) } else { None }
+pub fn starts_code(command: &Command) -> Option<String> {
+    if let Some(Op::StartApp { sent, .. }) = command.op() { Some(sent) } else { None }
 }
 
 fn expects_hash(command: &Command) -> bool {
@@ -135,13 +135,13 @@ impl Run {
         command.is_some_and(expects_hash) && self.scenario.warning().is_some()
     }
 
-    fn recordings(&self) -> impl Iterator<Item = &str> {
+    fn recordings(&self) -> impl Iterator<Item = String> {
         self.scenario.steps.iter().filter_map(|step| starts_code(&step.what))
     }
 
     /// Returns why the run does not count as a pass, even if nothing failed.
     fn gap(&self, held: usize, has_foreign_hash: bool) -> Option<String> {
-        Some(if self.runner.was_asked.get() || self.recordings().any(str::is_empty) {
+        Some(if self.runner.was_asked.get() || self.recordings().any(|sent| sent.is_empty()) {
             "It runs JavaScript, which only the page can do. Open it there.".into()
         } else if !self.player.is_over() {
             let (line, events) = (self.line_of(self.player.step()), thousands(self.events_max));

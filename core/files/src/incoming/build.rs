@@ -19,7 +19,7 @@ use std::io::Read;
 use vitrine_collections::OrdMap;
 use vitrine_core::config::{Config, VersionedConfig};
 use vitrine_core::rng::Rng;
-use vitrine_core::sim::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::setup::{NODES_MAX, NodeSetup, Setup};
 use vitrine_core::sim::world::IMAGE_LEN_MAX;
 use vitrine_core::store::HashSeed;
@@ -41,7 +41,7 @@ pub struct Ready {
     /// What to tell.
     pub notes: Vec<Note>,
     /// The actions that put the nodes into their zones.
-    pub zones: Vec<Action>,
+    pub zones: Vec<Op>,
 }
 
 /// The world in the making. See [`Build::step`].
@@ -119,7 +119,7 @@ impl Build {
         for (zone, server) in servers.nodes.iter().filter_map(|server| Some((server.zone()?, server))) {
             zones.entry(zone).or_default().push(server.name.clone());
         }
-        build.ready.zones = zones.into_iter().map(|(zone, nodes)| Action::Zone { zone, nodes }).collect();
+        build.ready.zones = zones.into_iter().map(|(zone, nodes)| Op::Zone { zone, nodes }).collect();
         if !servers.formed {
             build.form(seed);
         }

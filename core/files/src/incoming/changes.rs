@@ -8,16 +8,17 @@ use super::survey::Progress;
 use super::{Brought, KeySet};
 use vitrine_collections::OrdSet;
 use vitrine_core::config::Config;
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::setup::{CONF_PATH, shard_name};
-use vitrine_core::sim::{Action, Fault, NodeSetup, World};
+use vitrine_core::sim::{NodeSetup, World};
 use vitrine_core::version::Version;
 
 /// A change in the making. Its files are read step by step; then it is a list of actions.
 pub struct Change {
-    pub(super) before: Vec<Action>,
+    pub(super) before: Vec<Op>,
     build: Build,
-    after: Vec<Action>,
+    after: Vec<Op>,
 }
 
 fn refusal(why: String) -> Problem {
@@ -80,13 +81,13 @@ impl Change {
                 unstarted: true,
                 ..NewNode::default()
             };
-            before.push(Action::AddNode { node: Box::new(node) });
+            before.push(Op::AddNode { node: Box::new(node), version: None });
             // All are added, or none.
             trial
-                .act(before[before.len() - 1].clone())
+                .apply(before[before.len() - 1].clone())
                 .map_err(|why| refusal(format!("{} cannot be added: {why}.", server.name)))?;
         }
-        let after = servers.nodes.iter().map(|server| Action::Start { node: server.name.clone() }).collect();
+        let after = servers.nodes.iter().map(|server| Op::Start { node: server.name.clone() }).collect();
         Ok(Change { before, build: servers.build(0)?, after })
     }
 
@@ -118,13 +119,13 @@ impl Change {
                 "{name} has `appendonly no` and would not read an append-only file. Drop a dump."
             )));
         }
-        let kills = shard.iter().map(|node| Fault::Kill { node: node.clone() }.now());
+        let kills = shard.iter().map(|node| FaultKind::Kill { node: node.clone() }.now());
         let old = [config.appenddirname, config.appendfilename, config.dbfilename];
-        let deletions = old.map(|path| Action::DeleteFile { node: name.clone(), path });
-        let before = kills.chain(deletions).filter(|action| world.can(action).is_ok()).collect();
+        let deletions = old.map(|path| Op::DeleteFile { node: name.clone(), path });
+        let before = kills.chain(deletions).filter(|op| world.can(&op.clone().into()).is_ok()).collect();
         let mut build = Build::without_nodes();
         build.place(&NodeSetup { name: name.clone(), ip: String::new(), conf }, set)?;
-        Ok(Change { before, build, after: shard.into_iter().map(|node| Action::Start { node }).collect() })
+        Ok(Change { before, build, after: shard.into_iter().map(|node| Op::Start { node }).collect() })
     }
 
     /// Puts one file on a node's disk as it is.
@@ -143,10 +144,10 @@ impl Change {
     }
 
     /// What to do to the world, once [`Progress::finished`] says so.
-    pub fn finish(self) -> Vec<Action> {
+    pub fn finish(self) -> Vec<Op> {
         let Ready { images, .. } = self.build.finish();
         let uploads = images.into_iter().flat_map(|(node, files)| {
-            files.into_iter().map(move |(path, bytes)| Action::Upload {
+            files.into_iter().map(move |(path, bytes)| Op::Upload {
                 node: node.clone(),
                 path,
                 body: bytes.into(),

@@ -3,8 +3,9 @@
 use super::repair::{Repair, present};
 use vitrine_core::config::VersionedConfig;
 use vitrine_core::config::text::quote;
-use vitrine_core::sim::scenario::{line_of, show_name};
-use vitrine_core::sim::{Action, Life, Scope, World};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::show_name;
+use vitrine_core::sim::{Life, Scope, World};
 use vitrine_lab::layout::{ACL, shards, state_of};
 
 fn cluster_id(world: &World, node: u32) -> Option<String> {
@@ -33,20 +34,20 @@ impl Repair {
     pub(super) async fn start_nodes(&mut self, before: &World) -> Result<(), String> {
         for fault in self.world().active_faults() {
             if matches!(fault.scope, Scope::Disk { .. } | Scope::Clock { .. }) {
-                self.record(line_of(&Action::Heal { scope: fault.scope })).await?;
+                self.record(Op::Heal { scope: fault.scope }.to_string()).await?;
             }
         }
         for node in present(self.world()) {
             match self.world().node_entry(node).map(|entry| entry.process) {
                 None | Some(Life::Running) => {}
-                Some(Life::Paused) => self.record(line_of(&Action::Resume { node: self.name(node) })).await?,
+                Some(Life::Paused) => self.record(Op::Resume { node: self.name(node) }.to_string()).await?,
                 Some(life) => {
                     self.replace_empty_master(before, node).await?;
                     let conf = VersionedConfig::parse(&self.world().conf_on_disk(node));
                     if matches!(life, Life::Refused { .. }) && conf.is_err() {
                         continue;
                     }
-                    self.record(line_of(&Action::Start { node: self.name(node) })).await?;
+                    self.record(Op::Start { node: self.name(node) }.to_string()).await?;
                 }
             }
         }

@@ -2,9 +2,10 @@
 
 use crate::SECOND_US;
 use vitrine_audit::client_of;
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::scenario::{Command, Condition, Expect, TimeCommand, TimedCommand, When, Whom};
 use vitrine_core::sim::workload::{Distribution, Pace};
-use vitrine_core::sim::{Action, Fault, Scenario, Scope, Shape, Target, Workload, World};
+use vitrine_core::sim::{Scenario, Scope, Shape, Target, Workload, World};
 use vitrine_data::audit::Failure;
 use vitrine_lab::layout::{Shard, shards};
 use vitrine_lab::task::yield_now;
@@ -55,28 +56,32 @@ fn clean(steps: &mut Vec<TimedCommand>, end_us: u64) {
     let (mut probes, mut apps) = (Vec::new(), Vec::new());
     let start_us = steps.iter().find_map(run_until_us).unwrap_or(0);
     steps.retain_mut(|step| {
-        let (When::At { us }, Command::Act(action)) = (step.when, &mut step.what) else { return true };
-        match action {
-            Action::StartWorkload { name, workload }
+        let (When::At { us }, Some(mut op)) = (step.when, step.what.op()) else { return true };
+        match &mut op {
+            Op::StartWorkload { name, workload }
                 if is_of_audit(name) && workload.keys.prefix.ends_with("audit:") =>
             {
                 probes.push(name.clone());
                 return false;
             }
-            Action::StopWorkload { name } => return !probes.contains(name),
+            Op::StopWorkload { name } => return !probes.contains(name),
             // Terminals are named by their number among all clients, so its host has to stay.
-            Action::StartApp { name, .. } if !apps.contains(name) => {
+            Op::StartApp { name, .. } if !apps.contains(name) => {
                 apps.push(name.clone());
-                *action = Action::AddClient { name: name.clone() };
+                op = Op::AddClient { name: name.clone() };
             }
-            Action::StartApp { .. } | Action::StopApp { .. } => return false,
-            Action::Fault { fault, for_us: for_us @ None } if Scope::Network.covers(fault) => {
-                let more_us = if matches!(fault, Fault::Latency { .. }) { THROTTLE_US } else { NETWORK_US };
+            Op::StartApp { .. } | Op::StopApp { .. } => return false,
+            Op::Fault { fault, for_us: for_us @ None }
+                if matches!(fault.scope(), Scope::Network | Scope::Link { .. }) =>
+            {
+                let more_us =
+                    if matches!(fault, FaultKind::Latency { .. }) { THROTTLE_US } else { NETWORK_US };
                 let healthy_us = if us <= start_us { HEALTHY_US } else { 0 };
                 *for_us = Some((end_us.saturating_sub(us) + healthy_us + more_us) / SECOND_US * SECOND_US);
             }
             _ => {}
         }
+        step.what = op.into();
         true
     });
 }
@@ -126,7 +131,7 @@ fn start(stem: &str, workloads: &[Workload], world: &World, setup: &mut Scenario
     let free = names.filter(|name| hosts().all(|host| !host.eq_ignore_ascii_case(name)));
     let add = |(mut workload, name): (Workload, String)| {
         workload.keys.prefix += &format!("{name}:");
-        setup.steps.push(next(Action::StartWorkload { name: name.clone(), workload: Box::new(workload) }));
+        setup.steps.push(next(Op::StartWorkload { name: name.clone(), workload: Box::new(workload) }));
         name
     };
     workloads.iter().cloned().zip(free).map(add).collect()
@@ -141,25 +146,25 @@ fn trigger(steps: Vec<TimedCommand>, apps: &[String], cut_off: &[String]) -> Vec
         let pause_us = at_us.zip(last_us).map_or(0, |(at_us, last_us)| u64::saturating_sub(at_us, last_us));
         trigger.extend((pause_us > 0).then(|| wait(pause_us.next_multiple_of(1_000))));
         last_us = at_us;
-        let Command::Act(mut action) = step.what else { continue };
-        match &mut action {
-            Action::OpenTerminal { target: Target::Node(node) } => whom = Whom::Node(node.clone()),
-            Action::TypeLine { line, .. } => {
+        let Some(mut op) = step.what.op() else { continue };
+        match &mut op {
+            Op::OpenTerminal { target: Target::Node(node) } => whom = Whom::Node(node.clone()),
+            Op::TypeLine { line, .. } => {
                 trigger.push(next(Command::Say { whom: whom.clone(), line: line.clone() }))
             }
-            Action::Fault { fault: Fault::Cut { .. }, for_us: Some(us) } if *us < LAG_US => {
+            Op::Fault { fault: FaultKind::Cut { .. }, for_us: Some(us) } if *us < LAG_US => {
                 // All links must stay cut until the crash, which follows at once.
                 *us = 2 * LAG_US;
-                trigger.extend([next(action), wait(LAG_US)]);
+                trigger.extend([next(op), wait(LAG_US)]);
             }
-            Action::Fault { fault: Fault::Partition { shape: Shape::Groups { groups } }, .. } => {
+            Op::Fault { fault: FaultKind::Partition { shape: Shape::Groups { groups } }, .. } => {
                 for (group, clients) in groups.iter_mut().zip([cut_off, apps]) {
                     group.retain(|host| !is_of_audit(host));
                     group.extend_from_slice(clients);
                 }
-                trigger.push(next(action));
+                trigger.push(next(op));
             }
-            _ => trigger.push(next(action)),
+            _ => trigger.push(next(op)),
         }
     }
     trigger
@@ -178,7 +183,7 @@ impl Story {
             let is_about_clients = matches!(proof.what, Condition::Load { .. } | Condition::Latency { .. });
             proofs.extend((!is_about_clients && !proof.what.needs_ledger()).then_some(proof));
         }
-        let is_cut_off = |step: &TimedCommand| matches!(&step.what, Command::Act(Action::StartWorkload { name, .. }) if name.starts_with(CUT_OFF));
+        let is_cut_off = |step: &TimedCommand| matches!(step.what.op(), Some(Op::StartWorkload { name, .. }) if name.starts_with(CUT_OFF));
         let has_cut_off = setup.steps.iter().any(is_cut_off);
         let end_us = setup.steps.last().and_then(run_until_us).unwrap_or(0);
         clean(&mut setup.steps, end_us);
@@ -198,14 +203,14 @@ impl Story {
     /// Returns whether the trigger has the fault with which the audit begins a failure.
     pub fn shows(&self, failure: Failure) -> bool {
         self.trigger.iter().any(|step| {
-            let Command::Act(Action::Fault { fault, .. }) = &step.what else { return false };
+            let Some(Op::Fault { fault, .. }) = step.what.op() else { return false };
             matches!(
                 (failure, fault),
-                (Failure::PowerLoss, Fault::PowerLoss { .. })
-                    | (Failure::Pause, Fault::Pause { .. })
-                    | (Failure::Isolation, Fault::Partition { .. })
-                    | (Failure::FullDisk, Fault::DiskFull { .. })
-                    | (Failure::Kill | Failure::QuickRestart, Fault::Kill { .. })
+                (Failure::PowerLoss, FaultKind::PowerLoss { .. })
+                    | (Failure::Pause, FaultKind::Pause { .. })
+                    | (Failure::Isolation, FaultKind::Partition { .. })
+                    | (Failure::FullDisk, FaultKind::DiskFull { .. })
+                    | (Failure::Kill | Failure::QuickRestart, FaultKind::Kill { .. })
             )
         })
     }
@@ -214,10 +219,8 @@ impl Story {
     pub fn leave_failure_open(&mut self) -> bool {
         let ends = |step: &TimedCommand| {
             matches!(
-                step.what,
-                Command::Act(
-                    Action::Start { .. } | Action::Resume { .. } | Action::Heal { scope: Scope::Disk { .. } }
-                )
+                step.what.op(),
+                Some(Op::Start { .. } | Op::Resume { .. } | Op::Heal { scope: Scope::Disk { .. } })
             )
         };
         let Some(last) = self.trigger.iter().rposition(ends) else { return false };

@@ -5,8 +5,9 @@ use crate::SECOND_US;
 use crate::moves::Operator;
 use crate::run::Run;
 use vitrine_core::config::text::quote;
+use vitrine_core::sim::Life;
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::scenario::show_name;
-use vitrine_core::sim::{Action, Fault, Life};
 use vitrine_files::login::logins_of;
 use vitrine_lab::layout::{ACL, state_of};
 use vitrine_protocol::TermKind;
@@ -28,8 +29,8 @@ pub async fn drifts(run: &Run) -> Result<Result<Vec<Drift>, String>, String> {
     let mut copy = run.clone();
     for &node in &nodes {
         let name = run.name(node);
-        copy.world.act(Fault::Kill { node: name.clone() }.now())?;
-        copy.world.act(Action::Start { node: name })?;
+        copy.world.apply(FaultKind::Kill { node: name.clone() }.now())?;
+        copy.world.apply(Op::Start { node: name })?;
     }
     copy.advance(START_US).await?;
     let mut drifts = Vec::new();

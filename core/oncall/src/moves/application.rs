@@ -2,9 +2,10 @@
 
 use crate::run::Run;
 use crate::run::application::is_running;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{quote, show_name};
 use vitrine_core::sim::workload::Distribution;
-use vitrine_core::sim::{Action, Workload, World};
+use vitrine_core::sim::{Workload, World};
 
 const SETTINGS: &str = "seeds, user, password, timeout, retries, backoff, clients and replica-reads";
 
@@ -16,15 +17,15 @@ pub fn check_name(run: &Run, name: &str) -> Result<(), String> {
 
 /// Returns the settings with which a workload was last started, and how often it was started.
 pub fn current(world: &World, name: &str) -> (Workload, usize) {
-    let starts = world.actions().iter().filter_map(|record| match &record.action {
-        Action::StartWorkload { name: started, workload } if started == name => Some(workload),
+    let starts = world.actions().iter().filter_map(|record| match record.action.op() {
+        Op::StartWorkload { name: started, workload } if started == name => Some(workload),
         _ => None,
     });
-    starts.fold(Default::default(), |(_, count), workload| ((**workload).clone(), count + 1))
+    starts.fold(Default::default(), |(_, count), workload| (*workload, count + 1))
 }
 
 /// Returns the actions that restart a workload. `words` are the typed options, and `wanted` has their values.
-pub fn restart(run: &Run, name: String, wanted: &Workload, words: &str) -> Result<Vec<Action>, String> {
+pub fn restart(run: &Run, name: String, wanted: &Workload, words: &str) -> Result<Vec<Op>, String> {
     check_name(run, &name)?;
     let (mut workload, starts) = current(&run.world, &name);
     // What remains here after the allowed settings must be what the line `workload NAME` means.
@@ -47,13 +48,13 @@ pub fn restart(run: &Run, name: String, wanted: &Workload, words: &str) -> Resul
         // It would begin with its first key again, and overwrite the evidence of a loss.
         workload.keys.prefix += &format!("{starts}:");
     }
-    let start = Action::StartWorkload { name: name.clone(), workload: Box::new(workload) };
+    let start = Op::StartWorkload { name: name.clone(), workload: Box::new(workload) };
     // A rejected setting must not leave the application stopped.
     let mut copy = run.world.unobserved();
     let _ = copy.stop_workload(&name);
-    copy.can(&start)?;
+    copy.can(&start.clone().into())?;
     Ok(is_running(&run.world, &name)
-        .then_some(Action::StopWorkload { name })
+        .then_some(Op::StopWorkload { name })
         .into_iter()
         .chain([start])
         .collect())

@@ -1,7 +1,8 @@
 //! `edit-conf`, which changes one directive in a configuration file, as sed would.
 
 use vitrine_core::config::text::split_args;
-use vitrine_core::sim::{Action, World, marks, startup};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::{World, marks, startup};
 
 const SYNTAX: &str = "Write it as in `:edit-conf A1 \"maxmemory 2gb\"`.";
 
@@ -43,7 +44,7 @@ pub fn adopt_changed_arguments(world: &World, node: &str, conf: &mut String) {
 }
 
 /// Returns the action for the words after `edit-conf`.
-pub fn edit(world: &World, words: &str) -> Result<Action, String> {
+pub fn edit(world: &World, words: &str) -> Result<Op, String> {
     let (node, rest) = words.trim().split_once(' ').ok_or(SYNTAX)?;
     let index = world.node_index(node).ok_or_else(|| format!("There is no node `{node}`."))?;
     let directive = match split_args(rest.as_bytes()).as_deref() {
@@ -56,7 +57,7 @@ pub fn edit(world: &World, words: &str) -> Result<Action, String> {
     if world.startup_marks(index).iter().any(|mark| subject(mark).first() == subject(&directive).first()) {
         conf.extend([startup::ADOPTED, "\n"]);
     }
-    Ok(Action::WriteConf { node: node.to_owned(), conf })
+    Ok(Op::WriteConf { node: node.to_owned(), conf })
 }
 
 #[test]

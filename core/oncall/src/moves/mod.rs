@@ -11,10 +11,11 @@ use crate::run::Run;
 use std::collections::VecDeque;
 use vitrine_core::command_table::{Resolved, flags, resolve};
 use vitrine_core::config::text::split_args;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{
     Command, Console, PREFIX, TimeCommand, Whom, parse_line, with_exact_names,
 };
-use vitrine_core::sim::{Action, Life, TermKind as LineKind, TermLine};
+use vitrine_core::sim::{Life, TermKind as LineKind, TermLine};
 use vitrine_protocol::shared::kubectl::is_kubectl;
 use vitrine_protocol::{TermEntry, TermKind};
 
@@ -182,7 +183,7 @@ impl Operator {
         let command = match verb {
             "help" => return Ok(Parsed::Answer(help(self.run.world.has_pods()))),
             "ping" => return ping::ping(&self.run, rest).map(Parsed::Answer),
-            "edit-conf" => Command::Act(conf::edit(&self.run.world, rest)?),
+            "edit-conf" => conf::edit(&self.run.world, rest)?.into(),
             "workload" => {
                 parse_line(&application::as_scenario_line(line)).map_err(|error| format!("{error:#}"))?
             }
@@ -193,10 +194,12 @@ impl Operator {
                 wait_us(line).map(Parsed::Wait).ok_or_else(|| "Wait for at most 10m at a time.".into())
             }
             Command::Say { whom, line } => Ok(Parsed::Say(whom, line)),
-            Command::Act(Action::StartWorkload { name, workload }) => {
-                application::restart(&self.run, name, &workload, rest).map(Parsed::Actions)
-            }
-            Command::Act(action) => Ok(Parsed::Actions(vec![permission::check(&self.run, action)?])),
+            Command::Act(action) => match action.into() {
+                Op::StartWorkload { name, workload } => {
+                    application::restart(&self.run, name, &workload, rest).map(Parsed::Actions)
+                }
+                op => Ok(Parsed::Actions(vec![permission::check(&self.run, op)?])),
+            },
             _ => Err(permission::NOT_AN_OPERATOR.into()),
         }
     }
@@ -247,7 +250,7 @@ impl Operator {
                 entry(line, label).into_iter().for_each(|entry| self.print(entry));
             }
             if self.run.world.terminal_busy(terminal) {
-                self.run.world.act(Action::Interrupt { terminal })?;
+                self.run.world.apply(Op::Interrupt { terminal })?;
             }
         }
         if is_late {
@@ -256,13 +259,13 @@ impl Operator {
         Ok(Ok(if is_look || (is_rejected && has_reply) { Effect::Look } else { Effect::Change }))
     }
 
-    async fn act(&mut self, actions: Vec<Action>) -> Result<Result<Effect, String>, String> {
+    async fn act(&mut self, actions: Vec<Op>) -> Result<Result<Effect, String>, String> {
         for action in actions {
-            if let Err(why) = self.run.world.act(action.clone()) {
+            if let Err(why) = self.run.world.apply(action.clone()) {
                 return Ok(Err(why));
             }
             match action {
-                Action::MoveSlots { .. } => {
+                Op::MoveSlots { .. } => {
                     self.wait_while(WAIT_US_MAX, &|run| run.world.moves_slots()).await?;
                     match self.run.world.slot_move().and_then(|it| it.ended) {
                         Some(Ok(())) => self.note("The slots have moved."),
@@ -270,7 +273,7 @@ impl Operator {
                         None => self.note("The migration is still running."),
                     }
                 }
-                Action::Start { node } => {
+                Op::Start { node } => {
                     let entry = self.run.world.node_index(&node).and_then(|it| self.run.world.node_entry(it));
                     if entry.is_some_and(|entry| matches!(entry.process, Life::Refused { .. })) {
                         self.note(format!("{node} refused to start. See its log."));
@@ -296,7 +299,7 @@ impl Operator {
 enum Parsed {
     Wait(u64),
     Say(Whom, String),
-    Actions(Vec<Action>),
+    Actions(Vec<Op>),
     Answer(String),
 }
 

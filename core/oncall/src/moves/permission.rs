@@ -4,7 +4,8 @@
 use crate::run::Run;
 use vitrine_core::sim::files::FileBody;
 use vitrine_core::sim::machine::{ALL_NODES, MachineChange, MachinePart};
-use vitrine_core::sim::{Action, Fault, Scope, World, marks, startup};
+use vitrine_core::sim::model::{FaultKind, Op};
+use vitrine_core::sim::{Scope, World, marks, startup};
 use vitrine_protocol::on_call::incident::Resource;
 
 pub const NOT_AN_OPERATOR: &str = "An operator cannot do that. `:help` lists your commands.";
@@ -74,14 +75,12 @@ pub fn check_manifest(before: &Run, after: &World) -> Result<(), String> {
 }
 
 /// Returns the action as the learner may execute it.
-pub fn check(run: &Run, mut action: Action) -> Result<Action, String> {
-    if let Some((node, change)) = action.machine_change() {
-        return check_machine(run, node, &change).map(|()| action);
-    }
+pub fn check(run: &Run, mut action: Op) -> Result<Op, String> {
     let conf = match &action {
-        Action::WriteConf { conf, .. } => Some(conf),
-        Action::Restart { conf, .. } => conf.as_ref(),
-        Action::AddNode { node } => node.conf.as_ref(),
+        Op::SetMachine { node, change } => return check_machine(run, node, change).map(|()| action),
+        Op::WriteConf { conf, .. } => Some(conf),
+        Op::Restart { conf, .. } => conf.as_ref(),
+        Op::AddNode { node, .. } => node.conf.as_ref(),
         _ => None,
     };
     // Such a comment would change the host, or the size of the data.
@@ -93,32 +92,32 @@ pub fn check(run: &Run, mut action: Action) -> Result<Action, String> {
             "Remove the comment that starts with `# vitrine`. Use `:host` or `:supervise` instead.".into()
         );
     }
-    if let Action::WriteConf { node, conf } = &mut action {
+    if let Op::WriteConf { node, conf } = &mut action {
         super::conf::adopt_changed_arguments(&run.world, node, conf);
     }
     match &action {
-        Action::Fault { fault: Fault::Kill { node } | Fault::Shutdown { node }, for_us: None }
-        | Action::Start { node }
-        | Action::Resume { node }
-        | Action::Restart { node, .. }
-        | Action::WipeDisk { node }
-        | Action::WriteConf { node, .. }
-        | Action::DeleteFile { node, .. } => reach(run, node)?,
-        Action::Upload { path, .. } if path.contains("redis.conf") || path.contains("sentinel.conf") => {
+        Op::Fault { fault: FaultKind::Kill { node } | FaultKind::Shutdown { node }, for_us: None }
+        | Op::Start { node }
+        | Op::Resume { node }
+        | Op::Restart { node, .. }
+        | Op::WipeDisk { node }
+        | Op::WriteConf { node, .. }
+        | Op::DeleteFile { node, .. } => reach(run, node)?,
+        Op::Upload { path, .. } if path.contains("redis.conf") || path.contains("sentinel.conf") => {
             let tool = if run.world.has_pods() { "`kubectl patch`" } else { "`:edit-conf` or the editor" };
             return Err(format!("Use {tool} for the configuration file."));
         }
-        Action::Upload { node, body: FileBody::Bytes(_), .. } => reach(run, node)?,
-        Action::CopyFile { node, to, .. } => reach(run, node).and(reach(run, to))?,
-        Action::AddNode { .. } => require(run, Resource::Nodes)?,
+        Op::Upload { node, body: FileBody::Bytes(_), .. } => reach(run, node)?,
+        Op::CopyFile { node, to, .. } => reach(run, node).and(reach(run, to))?,
+        Op::AddNode { .. } => require(run, Resource::Nodes)?,
         // The audit could not try the loss of a zone whose nodes have none.
-        Action::Zone { zone, nodes } if !zone.eq_ignore_ascii_case("none") => {
+        Op::Zone { zone, nodes } if !zone.eq_ignore_ascii_case("none") => {
             require(run, Resource::Nodes)?;
             return nodes.iter().try_for_each(|node| reach(run, node)).map(|()| action.clone());
         }
-        Action::RemoveNode { .. } | Action::MoveSlots { .. } | Action::StopMovingSlots => {}
-        Action::StopWorkload { name } => super::application::check_name(run, name)?,
-        Action::Heal { scope: scope @ (Scope::Disk { node } | Scope::Clock { node }) } => {
+        Op::RemoveNode { .. } | Op::MoveSlots { .. } | Op::StopMovingSlots => {}
+        Op::StopWorkload { name } => super::application::check_name(run, name)?,
+        Op::Heal { scope: scope @ (Scope::Disk { node } | Scope::Clock { node }) } => {
             reach(run, node)?;
             if matches!(scope, Scope::Disk { .. }) {
                 require(run, Resource::Disk)?;
@@ -133,8 +132,8 @@ pub fn check(run: &Run, mut action: Action) -> Result<Action, String> {
         _ => return Err(NOT_AN_OPERATOR.into()),
     }
     // A zone stands for its nodes only inside the simulator, where these checks would not see them.
-    let line = vitrine_core::sim::scenario::line_of(&action);
-    if !matches!(action, Action::AddNode { .. }) && line.split(' ').take(3).any(|word| word == "zone") {
+    let line = action.to_string();
+    if !matches!(action, Op::AddNode { .. }) && line.split(' ').take(3).any(|word| word == "zone") {
         return Err("Name one node at a time.".into());
     }
     Ok(action)

@@ -9,7 +9,7 @@ use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::workload::Sizes;
 use vitrine_core::sim::workload::draw::Op;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome, WriteId};
-use vitrine_core::sim::{Action, World};
+use vitrine_core::sim::{World, model};
 use vitrine_core::store::Db;
 use vitrine_core::store::slot::key_slot;
 use vitrine_lab::layout::shards;
@@ -81,12 +81,12 @@ type Lens = OrdMap<String, (usize, usize)>;
 fn lens(world: &World) -> Lens {
     let mut lens = Lens::new();
     for record in world.actions().iter() {
-        let Action::StartWorkload { name, workload } = &record.action else { continue };
+        let model::Op::StartWorkload { name, workload } = record.action.op() else { continue };
         let (min, max) = match workload.values {
             Sizes::Fixed { bytes } => (bytes as usize, bytes as usize),
             Sizes::Uniform { min, max } | Sizes::LongTail { min, max } => (min as usize, max as usize),
         };
-        let known = lens.entry(name.clone()).or_insert((min, max));
+        let known = lens.entry(name).or_insert((min, max));
         *known = (known.0.min(min), known.1.max(max));
     }
     lens

@@ -17,6 +17,7 @@ use roles::Roles;
 use std::rc::Rc;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::machine::MachinePart;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Console, Scenario, Script, TimeCommand, TimedCommand, When};
 use vitrine_lab::experiment::{Budget, Experiment, Tool, advance};
 use vitrine_protocol::lesson::markdown::Problem;
@@ -159,8 +160,9 @@ impl Run {
                 }
                 noted += 1;
             }
-            let changes = self.world.actions().iter_from(actions).filter_map(|it| it.action.machine_change());
-            if changes.into_iter().any(|(_, change)| change.part() == MachinePart::Size)
+            let sets_size =
+                |op| matches!(op, Op::SetMachine { change, .. } if change.part() == MachinePart::Size);
+            if self.world.actions().iter_from(actions).any(|it| sets_size(it.action.op()))
                 && self.trigger_us > 0
             {
                 self.data.replace_sample(&self.experiment.world, &self.incident.rules);

@@ -4,7 +4,8 @@ use crate::cover::{Cover, Happening, Outline, Watching};
 use crate::model::TapeMark;
 use crate::shared::secrets::{is_login, masked};
 use crate::shared::words::{amount, shortened};
-use vitrine_core::sim::fault::{Action, Fault, Shape};
+use vitrine_core::sim::fault::{Action, Shape};
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::trace::explain::action_words;
 
 /// The maximum number of sentences in a run's summary.
@@ -22,22 +23,22 @@ const LOGS_IN: &str = "Someone logs in";
 
 /// An action as a sentence in the present tense, without its full stop.
 pub fn clause(action: &Action) -> String {
-    let text = match action {
-        Action::Fault { fault, .. } => fault_clause(fault),
-        Action::TypeLine { line, .. } if is_login(line) => LOGS_IN.to_owned(),
-        Action::TypeLine { line, .. } => {
+    let text = match &action.op() {
+        Op::Fault { fault, .. } => fault_clause(fault),
+        Op::TypeLine { line, .. } if is_login(line) => LOGS_IN.to_owned(),
+        Op::TypeLine { line, .. } => {
             format!("Someone types `{}`", shortened(&masked(line.trim()), COMMAND_LETTERS).replace('`', "'"))
         }
-        Action::Send { bytes, .. } => {
+        Op::Send { bytes, .. } => {
             let commands = vitrine_core::resp::show_requests(bytes);
             let commands = commands.iter().map(|line| masked(line)).collect::<Vec<_>>().join("; ");
             format!("A client sends `{}`", shortened(&commands, COMMAND_LETTERS).replace('`', "'"))
         }
-        Action::StartWorkload { workload, .. } => {
+        Op::StartWorkload { workload, .. } => {
             format!("{} sending commands", amount(workload.clients as u64, "client starts", "clients start"))
         }
-        Action::EndFault { .. } => "A fault ends".to_owned(),
-        other => action_words(other),
+        Op::EndFault { .. } => "A fault ends".to_owned(),
+        _ => action_words(action),
     };
     let mut text = shortened(&text, CLAUSE_LETTERS);
     if text.split(' ').next().is_some_and(|word| FIRST_WORDS.contains(&word)) {
@@ -48,21 +49,23 @@ pub fn clause(action: &Action) -> String {
 
 /// Describes a fault that is yet to come. The simulator's descriptions are for faults that have begun, so
 /// some are replaced here.
-fn fault_clause(fault: &Fault) -> String {
+fn fault_clause(fault: &FaultKind) -> String {
     match fault {
-        Fault::PowerLoss { node, .. } | Fault::PowerLossAt { node, .. } => format!("{node} loses power"),
-        Fault::Kill { node } => format!("{node} is killed"),
-        Fault::Shutdown { node } => format!("{node} is shut down"),
-        Fault::DiskFull { node, .. } => format!("{node}'s disk fills up"),
-        Fault::Bandwidth { .. } => format!("The network carries only {}", fault.words()),
-        Fault::Partition { shape: Shape::Groups { groups } } if groups.len() == 2 => {
+        FaultKind::PowerLoss { node, .. } | FaultKind::PowerLossAt { node, .. } => {
+            format!("{node} loses power")
+        }
+        FaultKind::Kill { node } => format!("{node} is killed"),
+        FaultKind::Shutdown { node } => format!("{node} is shut down"),
+        FaultKind::DiskFull { node, .. } => format!("{node}'s disk fills up"),
+        FaultKind::Bandwidth { .. } => format!("The network carries only {}", fault.words()),
+        FaultKind::Partition { shape: Shape::Groups { groups } } if groups.len() == 2 => {
             match groups.iter().map(Vec::as_slice).min_by_key(|group| group.len()) {
                 Some([one]) => format!("{one} is cut off"),
                 Some([one, other]) => format!("{one} and {other} are cut off"),
                 _ => "The network is partitioned".to_owned(),
             }
         }
-        Fault::Partition { .. } => "The network is partitioned".to_owned(),
+        FaultKind::Partition { .. } => "The network is partitioned".to_owned(),
         other => other.words(),
     }
 }

@@ -9,7 +9,7 @@ use crate::lesson::{Learn, LessonState, TaskState};
 use crate::shared::commands::prefixed;
 use std::rc::Rc;
 use vitrine_core::rng::Rng;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{
     self, Command, Condition, Expect, Scenario, Step as TimedLine, TimeCommand, When, Whom,
 };
@@ -169,11 +169,9 @@ pub struct LineButton {
 
 impl LineButton {
     /// Returns the JavaScript that it starts, if any. That is shown beside the command.
-    pub fn code(&self) -> Option<&str> {
-        match &self.command {
-            Command::Act(Action::StartApp { code, .. }) => Some(code.trim_end()),
-            _ => None,
-        }
+    pub fn code(&self) -> Option<String> {
+        let Op::StartApp { code, .. } = self.command.op()? else { return None };
+        Some(code.trim_end().to_owned())
     }
 
     /// Returns the command as the learner would type it: a simulator command has its prefix. JavaScript is
@@ -188,8 +186,10 @@ impl LineButton {
                 };
                 if *whom == Whom::Each { prefixed(&format!("each> {line}")) } else { line }
             }
-            Command::Act(Action::StartApp { name, .. }) => format!("JavaScript app {name}"),
-            command => prefixed(&command.to_string()),
+            command => match command.op() {
+                Some(Op::StartApp { name, .. }) => format!("JavaScript app {name}"),
+                _ => prefixed(&command.to_string()),
+            },
         }
     }
 }

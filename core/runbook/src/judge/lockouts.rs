@@ -10,7 +10,7 @@ use crate::words::{names, time};
 use crate::{LONG_WAIT_US, Level, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::world::World;
 use vitrine_data::login::Login;
@@ -118,14 +118,14 @@ impl Lockouts {
     fn read_actions(&mut self, world: &World) -> (bool, bool) {
         let (mut matters, mut adds) = (false, false);
         for record in world.actions().iter_from(self.actions) {
-            match &record.action {
-                Action::StartWorkload { name, workload } if name != PEAK => {
+            match record.action.op() {
+                Op::StartWorkload { name, workload } if name != PEAK => {
                     let login = Login { user: workload.user.clone(), password: workload.password.clone() };
                     self.has_overlap &= self.logins.values().any(|known| *known == login);
                     self.logins.insert(name.clone(), login);
                     matters = true;
                 }
-                Action::TypeLine { line, .. } => {
+                Op::TypeLine { line, .. } => {
                     let line = line.to_ascii_lowercase();
                     matters |= line.contains("acl") || line.contains("config");
                     adds |= line.contains("setuser") && line.contains(['>', '#']);

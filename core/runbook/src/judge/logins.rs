@@ -4,7 +4,7 @@
 use crate::rehearsal::Rehearsal;
 use crate::{Level, Run, Topic};
 use vitrine_collections::OrdMap;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::show_name;
 
 /// The errors that reject a client, each with its meaning.
@@ -49,7 +49,7 @@ impl Rehearsal {
             let before = before.get(&name).copied().unwrap_or_default();
             // After a wrong password, commands get NOAUTH too.
             if let Some(kind) = (0..counts.len()).rfind(|&kind| counts[kind] > before[kind]) {
-                self.act(Action::StopWorkload { name: name.clone() })?;
+                self.act(Op::StopWorkload { name: name.clone() })?;
                 stopped.push(Refused { name, why: MEANINGS[kind] });
             }
         }

@@ -8,8 +8,9 @@ use crate::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::verdict::finding;
 use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_core::sim::Target;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::world::World;
-use vitrine_core::sim::{Action, Target};
 
 /// What the name of an ACL user begins with among the settings.
 pub const USER: &str = "user ";
@@ -45,7 +46,7 @@ impl Rehearsal {
         let Ok(terminal) = world.terminal(Target::Node(self.name(node))) else { return Ok(None) };
         let line = format!("kubectl delete pod {} --wait=false", pod.name);
         let until_us = world.now_us() + START_US_MAX + self.work_us();
-        let is_deleted = world.act(Action::TypeLine { terminal, line }).is_ok();
+        let is_deleted = world.apply(Op::TypeLine { terminal, line }).is_ok();
         while is_deleted && copy.now_us() < until_us {
             let to_us = copy.now_us() + SECOND_US / 2;
             while !copy.run_slice(to_us).await?.reached {

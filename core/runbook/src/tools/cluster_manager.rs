@@ -8,8 +8,9 @@ use crate::judge::advice;
 use crate::shell::Shell;
 use crate::words::clipped;
 use crate::{Level, Pace, Run, SECOND_US, Topic};
+use vitrine_core::sim::TermKind;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::terminal::Answer;
-use vitrine_core::sim::{Action, TermKind};
 use vitrine_kubernetes::image::Image;
 
 /// The maximum time that the tool may run between prompts, in virtual microseconds.
@@ -188,7 +189,7 @@ impl Shell {
                     answer => answer,
                 };
             let Some(answer) = answer.filter(|_| asked.len() < QUESTIONS_MAX) else {
-                self.rehearsal.act(Action::Interrupt { terminal })?;
+                self.rehearsal.act(Op::Interrupt { terminal })?;
                 let question = question.trim().replace(". ", ", ");
                 return Err(format!("redis-cli asks “{question}”, and gets no answer. Supply the answer, or add `--cluster-yes`; for a reshard also `--cluster-from`, `--cluster-to` and `--cluster-slots`.").into());
             };

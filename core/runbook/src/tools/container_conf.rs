@@ -4,7 +4,8 @@ use super::files::Location;
 use crate::shell::Shell;
 use crate::words::clipped;
 use crate::{Level, Run, Topic};
-use vitrine_core::sim::{Action, marks};
+use vitrine_core::sim::marks;
+use vitrine_core::sim::model::Op;
 use vitrine_files::conf_mount::{ConfMount, Storage};
 
 const MOUNT_IT: &str = "Mount the file's folder from the host, and edit the file there.";
@@ -110,7 +111,7 @@ impl Shell {
                 "The new container of {name} has the image's configuration file, without the changes to it."
             );
             self.rehearsal.add_finding(level, Topic::Config, text, MOUNT_IT);
-            self.rehearsal.act(Action::WriteConf { node: name, conf })?;
+            self.rehearsal.act(Op::WriteConf { node: name, conf })?;
         }
         Ok(())
     }

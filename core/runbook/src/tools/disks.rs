@@ -8,7 +8,7 @@ use crate::shell::Shell;
 use crate::words::{clipped, file_name, names};
 use crate::{Level, Run, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_core::sim::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_shell::matches_glob;
 use vitrine_shell::options::Options;
 
@@ -27,7 +27,7 @@ impl Shell {
         self.check_saved(node, path);
         let (node, to) = (self.rehearsal.name(node), self.rehearsal.name(to));
         self.rehearsal
-            .act(Action::CopyFile { node, path: path.to_owned(), to, to_path: Some(to_path.to_owned()) })
+            .act(Op::CopyFile { node, path: path.to_owned(), to, to_path: Some(to_path.to_owned()) })
             .map(drop)
     }
 
@@ -50,7 +50,7 @@ impl Shell {
         }
         self.rehearsal.begin_step();
         for path in gone.iter().collect::<OrdSet<_>>() {
-            self.rehearsal.act(Action::DeleteFile { node: name.clone(), path: path.clone() })?;
+            self.rehearsal.act(Op::DeleteFile { node: name.clone(), path: path.clone() })?;
         }
         let mut shown: Vec<&str> = gone.iter().filter_map(|path| path.split('/').next()).collect();
         shown.dedup();

@@ -13,7 +13,7 @@ use crate::words::{clipped, file_name};
 use crate::{Level, Run, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
-use vitrine_core::sim::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::world::World;
 use vitrine_files::word_list::is_in;
@@ -400,7 +400,7 @@ impl Shell {
                 );
                 // A restored copy of the file must not bring its old version or machine back.
                 let conf = vitrine_core::sim::marks::strip(&conf);
-                self.rehearsal.act(Action::WriteConf { node, conf }).map(drop)
+                self.rehearsal.act(Op::WriteConf { node, conf }).map(drop)
             }
             FileContent::Text(_)
                 if !at.is_auxiliary()

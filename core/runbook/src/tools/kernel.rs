@@ -6,8 +6,9 @@ use crate::Run;
 use crate::shell::Shell;
 use crate::words::clipped;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
+use vitrine_core::sim::Life;
 use vitrine_core::sim::machine::{Host, MachineChange, MachinePart, Overcommit};
-use vitrine_core::sim::{Action, Life};
+use vitrine_core::sim::model::Op;
 use vitrine_files::conf_mount::ConfMount;
 use vitrine_lab::scale::machine;
 use vitrine_shell::options::Options;
@@ -79,7 +80,7 @@ impl Shell {
         self.rehearsal.begin_step();
         self.rehearsal
             .record_change(self.rehearsal.line, format!("{name}'s kernel has other memory settings."));
-        self.rehearsal.act(Action::set_machine(&name, &change)).map(drop)
+        self.rehearsal.act(Op::SetMachine { node: name, change }).map(drop)
     }
 
     fn set_overcommit(&mut self, node: u32, value: &str) -> Run<()> {

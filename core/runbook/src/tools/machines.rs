@@ -6,9 +6,10 @@ use super::supervisors::Grace;
 use crate::shell::Shell;
 use crate::words::{clipped, time};
 use crate::{Level, Run, SECOND_US, Topic};
+use vitrine_core::sim::Life;
 use vitrine_core::sim::machine::RestartPolicy;
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::world::World;
-use vitrine_core::sim::{Action, Fault, Life};
 use vitrine_shell::options::Options;
 
 /// How long systemd waits for a start, and for a stop before SIGKILL, in microseconds.
@@ -50,7 +51,7 @@ impl Shell {
                 self.check_restore(node);
                 self.rehearsal.check_directives(node);
                 self.release_huge_pages(node)?;
-                self.rehearsal.act(Action::Start { node: name })?;
+                self.rehearsal.act(Op::Start { node: name })?;
             }
         }
         self.rehearsal.advance(super::START_US).await?;
@@ -86,7 +87,7 @@ impl Shell {
                 continue;
             }
             status = 0;
-            let action: Action = match signal.to_uppercase().trim_start_matches("SIG") {
+            let action = match signal.to_uppercase().trim_start_matches("SIG") {
                 "TERM" | "15" | "INT" | "2" => {
                     self.terminate(number, by_supervisor)?;
                     continue;
@@ -95,8 +96,8 @@ impl Shell {
                     self.kill_process(number, by_supervisor)?;
                     continue;
                 }
-                "STOP" | "19" => Fault::Pause { node }.into(),
-                "CONT" | "18" if entry.process == Life::Paused => Action::Resume { node },
+                "STOP" | "19" => FaultKind::Pause { node }.now(),
+                "CONT" | "18" if entry.process == Life::Paused => Op::Resume { node },
                 "CONT" | "18" | "0" | "HUP" | "1" => continue,
                 _ => {
                     return Err(format!(
@@ -214,14 +215,14 @@ impl Shell {
         };
         for node in nodes {
             let node = self.rehearsal.name(node);
-            self.rehearsal.act(Action::SyncDisk { node: node.clone() })?;
-            let off = Fault::PowerLoss { node: node.clone(), unsynced: Default::default() };
+            self.rehearsal.act(Op::SyncDisk { node: node.clone() })?;
+            let off = FaultKind::PowerLoss { node: node.clone(), unsynced: Default::default() };
             self.rehearsal.act(if comes_back { off.lasting(REBOOT_US) } else { off.now() })?;
             // An active stop fault would keep the server down when the power returns.
             for stop in self.rehearsal.world.active_faults() {
-                if matches!(&stop.fault, Fault::Shutdown { node: own } | Fault::Kill { node: own } if *own == node)
+                if matches!(&stop.fault.kind(), FaultKind::Shutdown { node: own } | FaultKind::Kill { node: own } if *own == node)
                 {
-                    self.rehearsal.act(Action::EndFault { fault: stop.number })?;
+                    self.rehearsal.act(Op::EndFault { fault: stop.number })?;
                 }
             }
         }
@@ -240,7 +241,7 @@ impl Shell {
 
     pub(super) fn sync(&mut self) -> Run {
         for node in self.scope.place.clone().map(|place| place.nodes).unwrap_or_default() {
-            self.rehearsal.act(Action::SyncDisk { node: self.rehearsal.name(node) })?;
+            self.rehearsal.act(Op::SyncDisk { node: self.rehearsal.name(node) })?;
         }
         Ok(0)
     }

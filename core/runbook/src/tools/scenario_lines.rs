@@ -2,7 +2,7 @@
 
 use crate::shell::Shell;
 use crate::{Level, Run, Topic};
-use vitrine_core::sim::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Expect, TimeCommand, Whom, parse_line, with_exact_names};
 
 impl Shell {
@@ -16,18 +16,19 @@ impl Shell {
             }
             Command::Expect(expect) => self.expect(&expect).await,
             Command::Time(TimeCommand::RunFor { us }) => self.rehearsal.advance(us).await.map(|()| 0),
-            Command::Act(Action::StartApp { .. }) => {
-                Err("JavaScript does not run in a check. Use a workload.".into())
-            }
             Command::Act(action) => {
+                let op = Op::from(action);
+                if matches!(op, Op::StartApp { .. }) {
+                    return Err("JavaScript does not run in a check. Use a workload.".into());
+                }
                 self.rehearsal.advance(super::START_US).await?;
                 self.rehearsal.begin_step();
-                if let Action::Restart { node, .. } | Action::Start { node } = &action
+                if let Op::Restart { node, .. } | Op::Start { node } = &op
                     && let Some(node) = self.rehearsal.world.node_index(node)
                 {
                     self.release_huge_pages(node)?;
                 }
-                self.rehearsal.act(action)?;
+                self.rehearsal.act(op)?;
                 self.reset_kernels()?;
                 self.rehearsal.observe();
                 Ok(0)

@@ -12,9 +12,10 @@ use crate::words::{clipped, time};
 use crate::{Halt, Level, Run, SECOND_US, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::resp::Value;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{expand, quote};
 use vitrine_core::sim::terminal::Answer;
-use vitrine_core::sim::{Action, Target, TermKind, TermLine};
+use vitrine_core::sim::{Target, TermKind, TermLine};
 use vitrine_shell::placeholder_in;
 
 /// The maximum time that a command may block, in virtual microseconds.
@@ -111,7 +112,7 @@ impl Shell {
             return Ok(terminal.number);
         }
         let target = Target::Node(self.rehearsal.name(session.node));
-        let number = self.rehearsal.act(Action::OpenTerminal { target })?.unwrap_or_default();
+        let number = self.rehearsal.act(Op::OpenTerminal { target })?.unwrap_or_default();
         self.connections.terminals.insert(key, Terminal { number, owner: None });
         Ok(number)
     }
@@ -123,14 +124,14 @@ impl Shell {
         line: String,
         limit_us: u64,
     ) -> Run<Vec<TermLine>> {
-        self.rehearsal.act(Action::TypeLine { terminal, line: line.clone() })?;
+        self.rehearsal.act(Op::TypeLine { terminal, line: line.clone() })?;
         self.rehearsal.begin_command(&line);
         let left_us = self.time_left_us();
         let is_done =
             self.rehearsal.wait_until(limit_us.min(left_us), |world| !world.terminal_busy(terminal)).await;
         self.rehearsal.end_command();
         if !is_done? {
-            self.rehearsal.act(Action::Interrupt { terminal })?;
+            self.rehearsal.act(Op::Interrupt { terminal })?;
             self.rehearsal.world.take_terminal_output(terminal);
             if left_us <= limit_us {
                 return Err(Halt::Exit(TIMED_OUT));

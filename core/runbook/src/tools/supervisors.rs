@@ -5,7 +5,8 @@ use crate::shell::Shell;
 use crate::words::time;
 use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_core::sim::machine::{Machine, MachineChange, MachinePart, RestartPolicy, Supervisor};
-use vitrine_core::sim::{Action, Fault, Life, World};
+use vitrine_core::sim::model::{FaultKind, Op};
+use vitrine_core::sim::{Life, World};
 use vitrine_lab::scale::{machine, size};
 
 /// The longest stop timeout that a supervisor can have, in microseconds.
@@ -36,18 +37,13 @@ impl Grace {
 
 impl Shell {
     /// Changes a node's supervisor for an instant, and applies an action meanwhile.
-    fn act_supervised(
-        &mut self,
-        node: u32,
-        action: Option<Action>,
-        change: impl Fn(&mut Supervisor),
-    ) -> Run<()> {
+    fn act_supervised(&mut self, node: u32, action: Option<Op>, change: impl Fn(&mut Supervisor)) -> Run<()> {
         let (name, own) = (self.rehearsal.name(node), machine(&self.rehearsal.world, node));
         let mut other = own;
         other.supervisor.iter_mut().for_each(change);
         let set = |machine: &Machine| {
-            (other != own)
-                .then(|| Action::set_machine(&name, &MachineChange::to(MachinePart::Supervisor, machine)))
+            let change = MachineChange::to(MachinePart::Supervisor, machine);
+            (other != own).then(|| Op::SetMachine { node: name.clone(), change })
         };
         self.rehearsal.begin_step();
         [set(&other), action, set(&own)]
@@ -62,15 +58,15 @@ impl Shell {
         let name = self.rehearsal.name(node);
         let action = match supervisor.is_some_and(|it| it.restart == RestartPolicy::Always) && !by_supervisor
         {
-            true => Action::Restart { node: name, conf: None, empty_disk: false },
-            false => Fault::Shutdown { node: name }.into(),
+            true => Op::restart(name, None),
+            false => FaultKind::Shutdown { node: name }.now(),
         };
         self.act_supervised(node, Some(action), |it| it.stop_timeout_us = NEVER_US)
     }
 
     /// Sends SIGKILL. Docker does not restart a container that it has killed itself.
     pub(super) fn kill_process(&mut self, node: u32, by_supervisor: bool) -> Run<()> {
-        let action = Fault::Kill { node: self.rehearsal.name(node) }.into();
+        let action = FaultKind::Kill { node: self.rehearsal.name(node) }.now();
         self.act_supervised(node, Some(action), |it| {
             it.restart = if by_supervisor { RestartPolicy::No } else { it.restart }
         })

@@ -10,7 +10,7 @@ use crate::shell::Shell;
 use crate::words::clipped;
 use crate::{Finding, Level, Run, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_core::sim::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::startup::{ADOPTED, WHOLE_FILE};
 use vitrine_core::sim::versions::without_marks;
 use vitrine_core::version::{Behavior, Version};
@@ -142,7 +142,7 @@ impl Shell {
         }
         let (node, conf) = (self.rehearsal.name(node), format!("{}\n{}\n", conf.trim_end(), version.mark()));
         self.rehearsal.begin_step();
-        self.rehearsal.act(Action::WriteConf { node, conf }).map(drop)
+        self.rehearsal.act(Op::WriteConf { node, conf }).map(drop)
     }
 
     /// Installs a release, and says so if only a nearby version is simulated.

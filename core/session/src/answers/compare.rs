@@ -7,8 +7,8 @@ use crate::engine::Engine;
 use crate::memory::Memory;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::Scenario;
-use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::ledger::{Risk, Summary, WriteView};
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::timeline::compare::NodeFacts;
 use vitrine_core::sim::timeline::{Comparison, Place};
 use vitrine_core::sim::world::World;
@@ -166,17 +166,17 @@ fn loads(world: &World) -> Vec<Load> {
 }
 
 /// Returns the lines that were typed into terminals since an instant.
-fn typed(world: &World, since_us: u64) -> impl Iterator<Item = &String> {
-    world.actions().iter().filter_map(move |record| match &record.action {
-        Action::TypeLine { line, .. } if record.at_us >= since_us => Some(line),
+fn typed(world: &World, since_us: u64) -> impl Iterator<Item = String> {
+    world.actions().iter().filter_map(move |record| match record.action.op() {
+        Op::TypeLine { line, .. } if record.at_us >= since_us => Some(line),
         _ => None,
     })
 }
 
 fn commands_only(world: &World, other: &World, since_us: u64) -> KeySample {
-    let mut seen: OrdSet<&String> = typed(other, since_us).collect();
-    let only: Vec<&String> = typed(world, since_us).filter(|line| seen.insert(*line)).collect();
-    KeySample::new(only.len(), only.into_iter().map(|line| words::shortened(line, COMMAND_LEN_MAX)))
+    let mut seen: OrdSet<String> = typed(other, since_us).collect();
+    let only: Vec<String> = typed(world, since_us).filter(|line| seen.insert(line.clone())).collect();
+    KeySample::new(only.len(), only.iter().map(|line| words::shortened(line, COMMAND_LEN_MAX)))
 }
 
 fn settings(a: &World, b: &World) -> Vec<Setting> {

@@ -2,7 +2,7 @@
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
-use vitrine_core::sim::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_files::outgoing::{Place, real_servers, trace};
 use vitrine_protocol::questions::share::{Archive, Carried, RealServers, TraceLines};
 
@@ -16,8 +16,8 @@ impl Answerable for RealServers {
 
 impl Answerable for Carried {
     fn answer(self, engine: &Engine) -> Result<u64, String> {
-        let uploads = engine.world().actions().iter().map(|record| match &record.action {
-            Action::Upload { body, .. } => body.lens().0,
+        let uploads = engine.world().actions().iter().map(|record| match record.action.op() {
+            Op::Upload { body, .. } => body.lens().0,
             _ => 0,
         });
         Ok(engine.world().first_files().iter().map(|file| file.len).chain(uploads).sum())

@@ -3,7 +3,7 @@
 use crate::answers::Answerable;
 use crate::engine::Engine;
 use vitrine_collections::OrdMap;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::line_of;
 use vitrine_core::sim::workload::stats::WorkloadStats;
 use vitrine_protocol::questions::workload::{State, Workload, Workloads};
@@ -15,8 +15,8 @@ impl Answerable for Workloads {
         // The latest start command for each name.
         let mut lines: OrdMap<String, String> = OrdMap::new();
         for record in world.actions().iter() {
-            if let Action::StartWorkload { name, .. } = &record.action {
-                lines.insert(name.clone(), line_of(&record.action));
+            if let Op::StartWorkload { name, .. } = record.action.op() {
+                lines.insert(name, line_of(&record.action));
             }
         }
         let workload = |name: String| {

@@ -18,7 +18,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::app::{Runner, Turn};
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, parse_line};
 use vitrine_protocol::WaitingCode;
 
@@ -159,7 +159,9 @@ pub fn allow(code: &str) {
 
 /// Approves the code that a command starts, if any.
 pub fn allow_line(command: &Command) {
-    if let Command::Act(Action::StartApp { code, .. }) | Command::CodeAgain { code, .. } = command {
+    if let (Some(Op::StartApp { code, .. }), _) | (_, Command::CodeAgain { code, .. }) =
+        (&command.op(), command)
+    {
         allow(code);
     }
 }

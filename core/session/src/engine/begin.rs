@@ -13,10 +13,10 @@ use crate::storage::records::{Meta, Stored};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::host::LogLevel;
 use vitrine_core::resp::show_requests;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{
-    Command, Condition, Outcome, PREFIX, Player, Remark, Scenario, Script, TIME_US_MAX, TimedCommand, When,
-    Whom,
+    Command, Condition, Host, Outcome, PREFIX, Player, Remark, Scenario, Script, TIME_US_MAX, TimedCommand,
+    When, Whom,
 };
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::testbed::FAILED_TEST;
@@ -239,10 +239,9 @@ impl Engine {
         let Scenario { setup, steps, .. } = head_of(setup, seed_of(seed))?;
         let (wall_us, start_us) = (wall_us.parse().unwrap_or(0), cut_us.max(0.0) as u64);
         let mut engine = Engine::restore_as(setup, u64::from(*runs) + 1, &stored.images, wall_us, start_us)?;
-        engine.put_in_zones(steps.into_iter().filter_map(|step| match step.what {
-            Command::Act(zone @ Action::Zone { .. }) => Some(zone),
-            _ => None,
-        }))?;
+        engine.put_in_zones(
+            steps.iter().filter_map(|step| step.what.op()).filter(|op| matches!(op, Op::Zone { .. })),
+        )?;
         Ok(engine)
     }
 
@@ -250,8 +249,8 @@ impl Engine {
     ///
     /// # Errors
     /// A zone names an unknown node.
-    pub fn put_in_zones(&mut self, zones: impl IntoIterator<Item = Action>) -> Result<(), String> {
-        zones.into_iter().try_for_each(|zone| self.time.act(zone).map(drop))
+    pub fn put_in_zones(&mut self, zones: impl IntoIterator<Item = Op>) -> Result<(), String> {
+        zones.into_iter().try_for_each(|zone| self.time.apply(zone).map(drop))
     }
 
     /// Returns why a node failed to load its files, quoting its log. Returns `None` while all nodes run.
@@ -378,12 +377,12 @@ impl Engine {
         let done = &script.steps()[steps.min(script.step())..script.step()];
         let is_failed_test = !self.begin.failed_test.is_empty();
         if done.len() <= SHOWN_MAX && !is_failed_test {
-            let typed = |step: &&TimedCommand| match &step.what {
+            let typed = |step: &&TimedCommand| match step.what.op() {
                 // Terminal input already appears in its terminal.
-                Command::Say { .. } | Command::Time(_) | Command::Head(_) => false,
-                Command::Act(Action::TypeLine { .. } | Action::OpenTerminal { .. }) => false,
+                None => !matches!(step.what, Command::Say { .. } | Command::Time(_) | Command::Head(_)),
+                Some(Op::TypeLine { .. } | Op::OpenTerminal { .. }) => false,
                 // Every recorded run begins with these, but the user did not type them.
-                Command::Act(Action::SyncDisk { .. }) => self.covered.is_none(),
+                Some(Op::SyncDisk { .. }) => self.covered.is_none(),
                 _ => true,
             };
             let shown = done.iter().filter(typed);
@@ -446,8 +445,8 @@ impl Engine {
 /// Formats a command for the terminal. Bytes that a client sends are shown as Redis commands, after the
 /// prompt `whom(client)`.
 fn entries_of(line: &Command, whom: impl Fn(u32) -> String) -> Vec<TermEntry> {
-    match line {
-        Command::Act(Action::Send { client, bytes }) => {
+    match &line.op() {
+        Some(Op::Send { client, bytes }) => {
             let commands = show_requests(bytes).into_iter().take(SHOWN_MAX);
             commands.map(|command| TermEntry::typed(format!("{}> ", whom(*client)), command)).collect()
         }
@@ -458,12 +457,12 @@ fn entries_of(line: &Command, whom: impl Fn(u32) -> String) -> Vec<TermEntry> {
 /// Summarizes a test: all faults and repairs, and the last commands that its clients sent.
 fn last_lines(scenario: &Scenario) -> Vec<TermEntry> {
     // The application never connects: what it is sent describes its calls, which the lanes show.
-    let connected = |step: &TimedCommand| match step.what {
-        Command::Act(Action::Connect { client, .. }) => Some(client),
+    let connected = |step: &TimedCommand| match step.what.op() {
+        Some(Op::Connect { client, .. }) => Some(client),
         _ => None,
     };
     let connected: OrdSet<u32> = scenario.steps.iter().filter_map(connected).collect();
-    let is_send = |step: &&TimedCommand| matches!(step.what, Command::Act(Action::Send { client, .. }) if connected.contains(&client));
+    let is_send = |step: &&TimedCommand| matches!(step.what.op(), Some(Op::Send { client, .. }) if connected.contains(&client));
     let mut hidden = scenario.steps.iter().filter(is_send).count().saturating_sub(SHOWN_MAX);
     let mut entries = Vec::new();
     if hidden > 0 {
@@ -475,15 +474,15 @@ fn last_lines(scenario: &Scenario) -> Vec<TermEntry> {
     }
     let mut servers = OrdMap::new();
     for step in &scenario.steps {
-        let Command::Act(action) = &step.what else { continue };
-        match action {
-            Action::Connect { client, node } => drop(servers.insert(*client, node.as_str())),
-            Action::Send { client, .. } if !connected.contains(client) => {}
-            Action::Send { .. } if hidden > 0 => hidden -= 1,
-            Action::AddClient { .. } | Action::Disconnect { .. } => {}
-            Action::TypeLine { .. } | Action::OpenTerminal { .. } => {}
+        let Some(op) = step.what.op() else { continue };
+        match op {
+            Op::Connect { client, node } => drop(servers.insert(client, node)),
+            Op::Send { client, .. } if !connected.contains(&client) => {}
+            Op::Send { .. } if hidden > 0 => hidden -= 1,
+            Op::AddClient { .. } | Op::Disconnect { .. } => {}
+            Op::TypeLine { .. } | Op::OpenTerminal { .. } => {}
             _ => entries.extend(entries_of(&step.what, |client| {
-                format!("client {client} → {}", servers.get(&client).unwrap_or(&"nobody"))
+                format!("client {client} → {}", servers.get(&client).map_or("nobody", String::as_str))
             })),
         }
     }

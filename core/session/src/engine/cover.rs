@@ -9,7 +9,7 @@ use super::pace::EVENTS_PER_BATCH;
 use super::{CLUSTER_TAB, Engine, Flow};
 use crate::scout::Scout;
 use std::mem::take;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Scenario, TimeCommand, TimedCommand, When};
 use vitrine_protocol::cover::LEAD_US;
 use vitrine_protocol::cover::{Cover, Watch, Watching};
@@ -58,7 +58,7 @@ fn add_aftermath(scenario: &mut Scenario) {
 
 /// Returns the JavaScript that a command starts, if any.
 fn code_of(command: &Command) -> Option<String> {
-    if let Command::Act(Action::StartApp { code, .. }) = command { Some(code.clone()) } else { None }
+    if let Some(Op::StartApp { code, .. }) = command.op() { Some(code) } else { None }
 }
 
 impl Engine {

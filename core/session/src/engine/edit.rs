@@ -4,8 +4,8 @@
 use super::{CLUSTER_TAB, Engine, INTERRUPTED_BY_SEEK};
 use vitrine_core::resp::Value;
 use vitrine_core::sim::World;
-use vitrine_core::sim::fault::Action;
-use vitrine_core::sim::scenario::{Command, Whom, line_of, parse_line};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::{Whom, parse_line};
 use vitrine_core::sim::slot_move::Login;
 use vitrine_core::sim::terminal::{TermKind, TermLine};
 use vitrine_core::sim::trace::Life;
@@ -47,9 +47,9 @@ impl Engine {
         if line.starts_with("kubectl ") {
             return self.call_kubectl(id, line);
         }
-        if let Ok(Command::Act(Action::MoveSlots { slots, to, login })) = parse_line(line) {
+        if let Ok(Some(Op::MoveSlots { slots, to, login })) = parse_line(line).map(|it| it.op()) {
             let login = login.or_else(|| self.login_to_move(&to));
-            match self.line(CLUSTER_TAB, &line_of(&Action::MoveSlots { slots, to, login })) {
+            match self.line(CLUSTER_TAB, &Op::MoveSlots { slots, to, login }.to_string()) {
                 Ok(_) => self.move_shown.asked = Some(id),
                 Err(why) => self.answer(id, Err(why)),
             }

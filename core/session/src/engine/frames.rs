@@ -2,7 +2,8 @@
 
 use super::Engine;
 use crate::memory::Memory;
-use vitrine_core::sim::fault::{Action, ActionRecord};
+use vitrine_core::sim::fault::ActionRecord;
+use vitrine_core::sim::model::Op;
 use vitrine_protocol::FromWorker;
 use vitrine_protocol::model::crowd;
 use vitrine_protocol::model::{BootNode, Cluster, Frame, Phase, TapeItem, Time};
@@ -126,9 +127,8 @@ impl Engine {
     fn send_nodes_if_changed(&mut self) {
         let world = self.time.world();
         let seen = std::mem::replace(&mut self.sent.actions, world.actions().len());
-        let changes_nodes = |record: &ActionRecord| {
-            matches!(record.action, Action::AddNode { .. } | Action::RemoveNode { .. })
-        };
+        let changes_nodes =
+            |record: &ActionRecord| matches!(record.action.op(), Op::AddNode { .. } | Op::RemoveNode { .. });
         let are_other = match self.sent.cluster {
             Some(_) => world.actions().iter_from(seen).any(changes_nodes),
             None => world.has_other_nodes() || self.sent.has_other_nodes,

@@ -3,7 +3,7 @@
 use super::Engine;
 use crate::code;
 use std::cell::Cell;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::Command;
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::{Answer, FromWorker};
@@ -30,7 +30,7 @@ pub struct LessonCheck {
 fn has_code(lesson: &Lesson) -> bool {
     lesson
         .commands()
-        .any(|command| matches!(command, Command::Act(Action::StartApp { .. }) | Command::CodeAgain { .. }))
+        .any(|it| matches!(it.op(), Some(Op::StartApp { .. })) || matches!(it, Command::CodeAgain { .. }))
 }
 
 impl LessonCheck {

@@ -6,11 +6,11 @@ use super::{CLUSTER_TAB, Engine, FastForward};
 use crate::code;
 use crate::complete;
 use crate::memory::Memory;
-use vitrine_core::sim::fault::{Action, Scope};
+use vitrine_core::sim::fault::Scope;
 use vitrine_core::sim::files::FileBody;
 use vitrine_core::sim::ledger::{Risk, Status};
-use vitrine_core::sim::nodes::NewNode;
-use vitrine_core::sim::scenario::{self, Command, Names, PREFIX, ScenarioError, TimeCommand, Whom};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::{self, Command, Host, Names, PREFIX, ScenarioError, TimeCommand, Whom};
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::zones::zone_in;
 use vitrine_protocol::shared::words;
@@ -35,8 +35,8 @@ impl Engine {
     ///
     /// # Errors
     /// Why an action failed. The remaining ones are skipped.
-    pub fn act_all(&mut self, actions: Vec<Action>) -> Result<(), String> {
-        actions.into_iter().map(Command::Act).try_for_each(|command| {
+    pub fn act_all(&mut self, actions: Vec<Op>) -> Result<(), String> {
+        actions.into_iter().map(Command::from).try_for_each(|command| {
             let shown = abbreviate(&command).unwrap_or_else(|| command.to_string());
             self.run_shown(CLUSTER_TAB, shown, Ok(command)).map(drop)
         })
@@ -112,19 +112,19 @@ impl Engine {
                 }
             }
             Command::Act(action) => {
+                let op = &action.op();
                 let done = self.terminals.console.carry_out(&mut self.time, command)?;
-                if matches!(action, Action::Heal { scope: Scope::Everything }) {
+                if matches!(op, Op::Heal { scope: Scope::Everything }) {
                     self.queues.cancel_all();
                 }
-                if let Action::Start { node } = action
+                if let Op::Start { node } = op
                     && let Some(why) = self.refused(node)
                 {
                     return Err(why);
                 }
                 // Only a fault's number is useful to the user: a client has a name, but a fault does not.
-                let fault = done.number.filter(|_| matches!(action, Action::Fault { .. }));
-                Ok(fault
-                    .map_or_else(|| self.follow_up_note(action), |n| format!("Type :end {n} to undo this.")))
+                let fault = done.number.filter(|_| matches!(op, Op::Fault { .. }));
+                Ok(fault.map_or_else(|| self.follow_up_note(op), |n| format!("Type :end {n} to undo this.")))
             }
             Command::Say { whom, .. } => {
                 if *whom == Whom::Each {
@@ -152,17 +152,17 @@ impl Engine {
     }
 
     /// Returns the note to show after an action that has no fault number.
-    fn follow_up_note(&self, action: &Action) -> String {
+    fn follow_up_note(&self, op: &Op) -> String {
         let world = self.world();
         let entry = |name: &str| world.node_entry(world.node_index(name)?);
-        let said = match action {
-            Action::AddNode { node } => {
+        let said = match op {
+            Op::AddNode { node, .. } => {
                 entry(&node.name).map(|it| format!("{} has the address {}:{}.", it.name, it.ip, it.port))
             }
-            Action::Upload { node, .. } => entry(node).filter(|it| it.process.has_process()).map(|_| {
+            Op::Upload { node, .. } => entry(node).filter(|it| it.process.has_process()).map(|_| {
                 format!("{node} reads its files only when it starts, and may overwrite this one before then.")
             }),
-            Action::Fault { fault, for_us: None } => {
+            Op::Fault { fault, for_us: None } => {
                 let zone = fault.node().and_then(|node| Some(scenario::show_name(zone_in(&node)?)));
                 zone.map(|zone| format!("Type :heal zone {zone} to undo this."))
             }
@@ -257,7 +257,7 @@ impl Engine {
         let every = self.terminals.each.take_if(|each| *each == tab).is_some();
         for (of, terminal) in self.open_terminals() {
             if of == tab || every {
-                let _ = self.time.act(Action::Interrupt { terminal });
+                let _ = self.time.apply(Op::Interrupt { terminal });
             }
         }
         self.print(tab, vec![TermEntry::own(TermKind::Note, "^C".into())]);
@@ -293,30 +293,24 @@ impl Engine {
 
 /// Abbreviates a command that has long code, a long configuration or a file. A panel shows the full text.
 pub(super) fn abbreviate(command: &Command) -> Option<String> {
-    let (name, again, code) = match command {
-        Command::Act(upload @ Action::Upload { body: FileBody::Bytes(bytes), .. })
+    let (name, again, code) = match (command.op(), command) {
+        (Some(Op::Upload { node, path, body: FileBody::Bytes(bytes) }), _)
             if bytes.len() > CODE_CHARS_MAX =>
         {
-            return Some(format!(
-                "{} # {}",
-                scenario::line_of(&upload.without_bytes()),
-                words::bytes(bytes.len() as u64)
-            ));
+            let empty = Op::Upload { node, path, body: FileBody::default() };
+            return Some(format!("{empty} # {}", words::bytes(bytes.len() as u64)));
         }
-        Command::Act(Action::AddNode { node })
-            if node.conf.as_ref().is_some_and(|conf| conf.len() > CODE_CHARS_MAX) =>
-        {
-            let conf = node.conf.as_ref().map(|conf| words::shortened(conf, CODE_CHARS_MAX));
-            return Some(scenario::line_of(&Action::AddNode {
-                node: Box::new(NewNode { conf, ..*node.clone() }),
-            }));
+        (Some(Op::AddNode { mut node, version }), _) => {
+            let conf = node.conf.as_mut().filter(|conf| conf.len() > CODE_CHARS_MAX)?;
+            *conf = words::shortened(conf, CODE_CHARS_MAX);
+            return Some(Op::AddNode { node, version }.to_string());
         }
-        Command::Act(Action::StartApp { name, code, .. }) => (name, "", code),
-        Command::CodeAgain { name, code } => (name, " again", code),
+        (Some(Op::StartApp { name, code, .. }), _) => (name, "", code),
+        (_, Command::CodeAgain { name, code }) => (name.clone(), " again", code.clone()),
         _ => return None,
     };
-    let start = scenario::quote(words::shortened(code, CODE_CHARS_MAX).as_bytes());
-    Some(format!("code {}{again} {start}", scenario::show_name(name)))
+    let start = scenario::quote(words::shortened(&code, CODE_CHARS_MAX).as_bytes());
+    Some(format!("code {}{again} {start}", scenario::show_name(&name)))
 }
 
 /// Returns the error message for an invalid command, with a pointer to the help.

@@ -1,7 +1,8 @@
 //! Detects when the world is ready, and answers the calls that wait for that.
 
 use super::{CLUSTER_TAB, Engine};
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::Host;
 use vitrine_protocol::Answer;
 use vitrine_protocol::model::Phase;
 use vitrine_protocol::model::crowd;
@@ -128,7 +129,7 @@ impl Engine {
         let nodes = self.time.world().setup().nodes.iter().filter(|_| !self.begin.scripted);
         let names: Vec<String> = nodes.map(|n| n.name.clone()).collect();
         for node in names {
-            let _ = self.time.act(Action::SyncDisk { node });
+            let _ = self.time.apply(Op::SyncDisk { node });
         }
         let now = self.now_us();
         self.pace.target_us = now as f64;

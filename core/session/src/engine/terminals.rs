@@ -6,7 +6,7 @@ use crate::memory::Memory;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::command_table;
 use vitrine_core::resp::Value;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Console, PREFIX, Whom, expand, parse_line};
 use vitrine_core::sim::terminal;
 use vitrine_core::sim::terminal::TermLine;
@@ -148,7 +148,7 @@ impl Engine {
         let Some(seen) = self.terminals.resumed_at else { return };
         let actions = self.time.world().actions();
         if actions.len() > seen
-            && actions.iter().skip(seen).any(|record| matches!(record.action, Action::OpenTerminal { .. }))
+            && actions.iter().skip(seen).any(|record| matches!(record.action.op(), Op::OpenTerminal { .. }))
         {
             self.terminals.console.resume(self.time.world());
         }

@@ -201,7 +201,7 @@ fn line(button: &LineButton, state: Option<&TaskState>, with_reply: bool, labels
                 <span>{ action(button, state, labels).0 }</span>
             }
             { reply }
-            if let Some(code) = button.code() { { listing(code) } }
+            if let Some(code) = button.code() { { listing(&code) } }
         </div>
     }
 }

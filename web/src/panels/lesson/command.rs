@@ -1,7 +1,7 @@
 //! How a lesson's command is presented. Simulator commands must not look like Redis commands.
 
 use super::labels::{Label, Labels};
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, TimeCommand, Whom};
 use vitrine_protocol::lesson::TaskState;
 use vitrine_protocol::lesson::text::LineButton;
@@ -18,8 +18,10 @@ pub fn to_type(line: &LineButton, state: Option<&TaskState>) -> Option<String> {
 
 /// Returns the text of the button that runs a command: a phrase, and the command if the phrase needs it.
 pub fn action(line: &LineButton, state: Option<&TaskState>, labels: Labels) -> (String, Option<String>) {
+    if let Some(Op::StartApp { name, .. }) = line.command.op() {
+        return (labels.fill(Label::StartApp, &[&name]), None);
+    }
     match &line.command {
-        Command::Act(Action::StartApp { name, .. }) => (labels.fill(Label::StartApp, &[name]), None),
         Command::Time(TimeCommand::RunFor { us }) => {
             (labels.fill(Label::AdvanceTime, &[&duration(*us).replace(".0", "")]), None)
         }

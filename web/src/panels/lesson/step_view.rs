@@ -72,7 +72,7 @@ impl StepView<'_> {
             (LessonPart::Tasks(tasks), _) if at == last.saturating_add(1) => self.step.tasks[tasks.clone()]
                 .iter()
                 .filter_map(|task| task.line()?.code())
-                .map(listing)
+                .map(|code| listing(&code))
                 .collect(),
             (LessonPart::Text(_) | LessonPart::Tasks(_), _) if at > last => Html::default(),
             (_, Some(((above, (before, asks)), form))) if *above == at => html! {
@@ -109,7 +109,7 @@ impl StepView<'_> {
         let now = (self.current() == Some(at)).then_some("now");
         match self.step.tasks.get(at) {
             Some(Task::Line(line)) => html! { <>
-                if let Some(code) = line.code() { { listing(code) } }
+                if let Some(code) = line.code() { { listing(&code) } }
                 { self.line(at, line, now) }
             </> },
             Some(Task::Check(check)) => {

@@ -8,9 +8,8 @@ use crate::state::asking::run_line;
 use crate::widgets::dialog::Dialog;
 use crate::widgets::select::Select;
 use vitrine_collections::OrdSet;
-use vitrine_core::sim::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::nodes::NewNode;
-use vitrine_core::sim::scenario::line_of;
 use vitrine_core::sim::setup::shard_name;
 use vitrine_protocol::join::Join;
 use vitrine_protocol::model::{Cluster, Logins, NodeIndex};
@@ -107,7 +106,7 @@ impl Form {
                 conf: Some(self.conf.clone()).filter(|conf| !conf.trim().is_empty()),
                 unstarted: false,
             };
-            Ok(line_of(&Action::AddNode { node: Box::new(node) }))
+            Ok(Op::AddNode { node: Box::new(node), version: None }.to_string())
         };
         names.iter().enumerate().map(line).collect()
     }

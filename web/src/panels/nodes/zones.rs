@@ -6,8 +6,7 @@ use crate::state::act::Act;
 use crate::state::asking::run_line;
 use crate::widgets::dialog::Dialog;
 use vitrine_collections::{OrdMap, OrderBy};
-use vitrine_core::sim::Action;
-use vitrine_core::sim::scenario::line_of;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::zones::NO_ZONE;
 use vitrine_protocol::model::{Cluster, by_shard};
 use yew::prelude::*;
@@ -59,7 +58,7 @@ fn lines(old: &Placing, new: &Placing) -> String {
             .or_default()
             .push(node.clone());
     }
-    let line = |(zone, nodes): (&str, _)| line_of(&Action::Zone { zone: zone.to_owned(), nodes });
+    let line = |(zone, nodes): (&str, _)| Op::Zone { zone: zone.to_owned(), nodes }.to_string();
     zones.into_iter().map(line).collect::<Vec<_>>().join("\n")
 }
 

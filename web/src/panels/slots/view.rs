@@ -9,8 +9,7 @@ use crate::state::asking::{known, use_answer};
 use crate::widgets::select::Select;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_core::sim::fault::Action;
-use vitrine_core::sim::scenario::line_of;
+use vitrine_core::sim::model::Op;
 use vitrine_protocol::model::{Cluster, SLOTS};
 use vitrine_protocol::questions::slots::{AtomicMove, MoveSide, Moving, Progress};
 use vitrine_protocol::shared::words;
@@ -90,7 +89,7 @@ pub fn SlotMap(props: &Props) -> Html {
         Callback::from(move |_: MouseEvent| {
             let (to, slots, over) = (to.clone(), slots.clone(), own.clone());
             own.set(Move::Runs);
-            let line = line_of(&Action::MoveSlots { slots, to, login: None });
+            let line = Op::MoveSlots { slots, to, login: None }.to_string();
             let make: Make = Box::new(move |id| ToEngine::Edit { id, line }.into());
             let done: Done = Box::new(move |answer| {
                 let said = |answer| if let Answer::Text(text) = answer { text } else { String::new() };
@@ -109,7 +108,7 @@ pub fn SlotMap(props: &Props) -> Html {
     };
     let keys = words::count(map.map_or(0, |map| map.keys), "key", "keys");
     let (id, label, onclick) = if busy {
-        let stop = props.act.reform(|_: MouseEvent| Act::Line(line_of(&Action::StopMovingSlots)));
+        let stop = props.act.reform(|_: MouseEvent| Act::Line(Op::StopMovingSlots.to_string()));
         ("slot-stop", "Stop the move".to_owned(), Some(stop))
     } else {
         let label = format!("Move {} with {keys} to {to}", words::count(choice.left, "slot", "slots"));

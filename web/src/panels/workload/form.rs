@@ -1,8 +1,8 @@
 //! The form that makes a `workload` line, as data: its fields, what people want to see first, the line of what is in it, the form of
 //! a line, and what is wrong with it.
 
-use vitrine_core::sim::fault::Action;
-use vitrine_core::sim::scenario::{Command, Names, line_of, parse_line, show_name};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::{Names, parse_line, show_name};
 use vitrine_protocol::faults::quote;
 use vitrine_protocol::model::Login;
 use vitrine_protocol::shared::secrets::MASK;
@@ -276,10 +276,10 @@ impl Form {
             (_, Some(near)) => format!("{}; did you mean `{near}`?", e.message),
             _ => e.message,
         })?;
-        let Command::Act(action @ Action::StartWorkload { workload, .. }) = &command else {
+        let Some(Op::StartWorkload { workload, .. }) = &command.op() else {
             return Err(format!("`{value}` is not valid here"));
         };
-        let said = Form::of(self.name.trim(), &line_of(action)).values;
+        let said = Form::of(self.name.trim(), &command.to_string()).values;
         let other = said.iter().enumerate().position(|(at, value)| !value.is_empty() && Some(at) != only);
         if let (Some(at), Some(_)) = (other, only) {
             return Err(format!("part of this belongs in another field: {}", FIELDS[at].0));
@@ -294,6 +294,8 @@ impl Form {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use vitrine_core::sim::fault::Action;
+    use vitrine_core::sim::scenario::{Command, line_of};
     use vitrine_core::sim::scenario::{Part, table};
     use vitrine_protocol::model::Logins;
 

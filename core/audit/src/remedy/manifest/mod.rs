@@ -14,8 +14,9 @@ use crate::lab::{Lab, Step};
 use crate::pods::container_of;
 use serde_json::json;
 use vitrine_collections::{OrdMap, OrderBy};
+use vitrine_core::sim::World;
 use vitrine_core::sim::form::Formation;
-use vitrine_core::sim::{Action, World};
+use vitrine_core::sim::model::Op;
 use vitrine_files::outgoing::Secrets;
 use vitrine_kubernetes::manifest::fields::{kind, name};
 use vitrine_kubernetes::manifest::{Value, Workload, read_objects};
@@ -109,7 +110,9 @@ impl<'a> Draft<'a> {
             }
             Edit::Machine { node, ref change } => {
                 let mut world = self.world.clone();
-                world.act(Action::set_machine(world.name_of_host(node), change)).ok()?;
+                world
+                    .apply(Op::SetMachine { node: world.name_of_host(node).into(), change: change.clone() })
+                    .ok()?;
                 let bytes = vitrine_lab::scale::machine(&world, node).host?.limit_bytes?;
                 container_of(self.world, node)?.1.memory_limit_bytes.filter(|&old| old < bytes)?;
                 *field(self.container(node)?, "resources.limits.memory") =
@@ -151,8 +154,8 @@ impl<'a> Draft<'a> {
 /// Returns a new world like `world`, with another manifest.
 fn world_with(world: &World, layout: &Layout, manifest: &str) -> Step<World> {
     let mut setup = world.setup_now().with_manifest(manifest, None)?;
-    let creates = |action: &Action| matches!(action, Action::TypeLine { line, .. } if line.contains("--cluster create"));
-    if setup.formation.is_none() && world.actions().iter().any(|record| creates(&record.action)) {
+    let creates = |op| matches!(op, Op::TypeLine { line, .. } if line.contains("--cluster create"));
+    if setup.formation.is_none() && world.actions().iter().any(|record| creates(record.action.op())) {
         let names = |shard: &vitrine_lab::layout::Shard| {
             shard.members().map(|it| world.name_of_host(it).to_owned()).collect()
         };

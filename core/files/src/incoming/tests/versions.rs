@@ -95,7 +95,7 @@ fn an_added_server_keeps_the_default_version_in_a_newer_world() {
     let servers =
         open(&[("compose.yml", "services:\n  old:\n    image: redis:7.0\n    ports: [6380:6379]\n")]);
     for action in crate::incoming::Change::add(&servers, &world).unwrap().before {
-        world.act(action).unwrap();
+        world.apply(action).unwrap();
     }
     assert_eq!(world.version_of("old"), Some(Version::Redis70));
 }

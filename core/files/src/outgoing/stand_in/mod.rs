@@ -21,6 +21,7 @@ use vitrine_collections::OrdMap;
 use vitrine_core::persist::aof::manifest::Manifest;
 use vitrine_core::sim::files::{FileBody, FirstFile, Generated};
 use vitrine_core::sim::kubernetes::{LINKS_PATH, carry};
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, TimeCommand, TimedCommand, When};
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::{Action, Scenario, Setup, World};
@@ -276,30 +277,32 @@ impl<'a> StandIn<'a> {
     /// # Errors
     /// A file that it uploads cannot be read.
     pub fn action(&mut self, action: &Action, at_us: u64) -> Result<Option<Action>, String> {
-        use Action as A;
         let (mut action, passwords) = (action.clone(), &mut self.passwords);
         if let Some(conf) = action.written_conf_mut() {
             *conf = passwords.in_conf(conf);
         }
-        match &mut action {
-            A::DropMessage { .. } | A::DelayMessage { .. } | A::DuplicateMessage { .. } => return Ok(None),
-            A::FlipBits { .. } => return Ok(None),
-            A::TypeLine { line, .. } => *line = passwords.in_line(line),
-            A::Send { bytes, .. } => *bytes = passwords.in_requests(bytes),
-            A::StartWorkload { workload, .. } => {
+        let mut op = Op::from(action);
+        match &mut op {
+            Op::DropMessage { .. } | Op::DelayMessage { .. } | Op::DuplicateMessage { .. } => {
+                return Ok(None);
+            }
+            Op::FlipBits { .. } => return Ok(None),
+            Op::TypeLine { line, .. } => *line = passwords.in_line(line),
+            Op::Send { bytes, .. } => *bytes = passwords.in_requests(bytes),
+            Op::StartWorkload { workload, .. } => {
                 workload.password = passwords.instead_of(workload.password.as_bytes())
             }
-            A::MoveSlots { login: Some(login), .. } => {
+            Op::MoveSlots { login: Some(login), .. } => {
                 login.password = passwords.instead_of(login.password.as_bytes())
             }
-            A::StartApp { code, .. } => *code = passwords.in_code(code),
-            A::Upload { path, body, .. } => {
+            Op::StartApp { code, .. } => *code = passwords.in_code(code),
+            Op::Upload { path, body, .. } => {
                 if let FileBody::Bytes(bytes) = body {
                     *body = self.uploaded(path, bytes, at_us)?;
                 }
             }
             _ => {}
         }
-        Ok(Some(action))
+        Ok(Some(op.into()))
     }
 }

@@ -17,8 +17,9 @@ use std::ops::Range;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::command_table;
 use vitrine_core::config::text::split_args;
+use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::{accepts_gaps, is_kubectl};
-use vitrine_core::sim::{Action, World};
+use vitrine_core::sim::model::Op;
 use vitrine_kubernetes::manifest::fields::{kind, text};
 use vitrine_kubernetes::manifest::{MISSING_SECRET, Manifest, Value, data_of, read_objects, write_objects};
 
@@ -357,18 +358,18 @@ impl Passwords {
     pub(super) fn learn_from_run(&mut self, world: &World) {
         world.setup().nodes.iter().for_each(|node| self.learn_from_conf(&node.conf));
         for record in world.actions() {
-            match &record.action {
-                Action::TypeLine { line, .. } if is_kubectl(line) => {
+            match &record.action.op() {
+                Op::TypeLine { line, .. } if is_kubectl(line) => {
                     self.learn_from_script(line, &Variables::new());
                 }
-                Action::TypeLine { line, .. } => {
+                Op::TypeLine { line, .. } => {
                     let words = split_args(line.as_bytes()).unwrap_or_default();
                     let words: Vec<String> =
                         words.iter().map(|it| String::from_utf8_lossy(it).into()).collect();
                     self.learn_from_call(&words);
                     self.in_line(line);
                 }
-                Action::StartWorkload { workload, .. } => self.learn(&workload.password, true),
+                Op::StartWorkload { workload, .. } => self.learn(&workload.password, true),
                 _ => {}
             }
         }

@@ -11,7 +11,7 @@ use crate::lesson::markdown::Problem;
 use crate::lesson::mistakes::error_text;
 use crate::lesson::text::{LINES_MAX, PLAYED, TEXT_LEN_MAX, as_saved};
 use sections::{ALERT, CAUSE, CLUES, GOALS, HINTS, RETEST, SOLUTION, Sections, TRIGGER, WRONG_MOVES};
-use vitrine_core::sim::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Scenario, TimedCommand, comment, parse_line, show_name};
 use vitrine_data::SECOND_US;
 
@@ -95,8 +95,8 @@ fn scenario(lines: &Lines) -> Result<(Scenario, Vec<Step>), Problem> {
     let mut steps = Vec::new();
     for (timed, number) in std::mem::take(&mut world.steps).into_iter().zip(numbers) {
         let (line, text) = at(number).cloned().unwrap_or_default();
-        match timed.what {
-            Command::Act(Action::StartApp { .. }) => {
+        match timed.what.op() {
+            Some(Op::StartApp { .. }) => {
                 return Err(Problem::new(line, "an incident cannot run JavaScript. Use a workload."));
             }
             _ if steps.is_empty() && timed.is_file() => world.steps.push(timed),
@@ -191,7 +191,8 @@ impl Incident {
 
     /// Returns whether the setup or the trigger has a node of this name.
     pub fn has_node(&self, name: &str) -> bool {
-        let adds = |step: &Step| matches!(&step.timed.what, Command::Act(Action::AddNode { node }) if node.name == name);
+        let adds =
+            |step: &Step| matches!(step.timed.what.op(), Some(Op::AddNode { node, .. }) if node.name == name);
         self.world.setup.nodes.iter().any(|node| node.name == name)
             || self.setup.iter().chain(&self.trigger).any(adds)
     }

@@ -17,9 +17,10 @@ use crate::{Halt, Level, Run, SECOND_US, Topic};
 use forwards::Forward;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
+use vitrine_core::sim::Target;
 use vitrine_core::sim::kubernetes::{ShellResult, UNSUPPORTED};
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::terminal::{ANSWER_LEN_MAX, Answer};
-use vitrine_core::sim::{Action, Target};
 use vitrine_files::word_list::is_in;
 use vitrine_kubernetes::kubectl::{Effect, HINT, effect, rejection};
 use vitrine_shell::options::Options;
@@ -244,11 +245,11 @@ impl Shell {
             None => {
                 let first = self.rehearsal.world.present_nodes().iter().next().map(|it| it.1.name.clone());
                 let target = Target::Node(first.unwrap_or_default());
-                self.rehearsal.act(Action::OpenTerminal { target })?.unwrap_or_default()
+                self.rehearsal.act(Op::OpenTerminal { target })?.unwrap_or_default()
             }
         };
         self.kubectl.terminal = Some(terminal);
-        self.rehearsal.act(Action::TypeLine { terminal, line: line_of(args, input) })?;
+        self.rehearsal.act(Op::TypeLine { terminal, line: line_of(args, input) })?;
         let timeout = Options::of(args, "timeout").value("timeout").unwrap_or_default();
         let has_limit = self.time_left_us() < u64::MAX
             || (!timeout.starts_with('-') && timeout.contains(|c| ('1'..='9').contains(&c)));
@@ -262,7 +263,7 @@ impl Shell {
             let is_late = self.time_left_us() == 0;
             if is_late || (!has_limit && self.rehearsal.pods_have_stalled(began_us)) {
                 let errors = self.rehearsal.world.shell_result(terminal).map(|it| it.errors.clone());
-                self.rehearsal.act(Action::Interrupt { terminal })?;
+                self.rehearsal.act(Op::Interrupt { terminal })?;
                 if is_late {
                     return Err(Halt::Exit(TIMED_OUT));
                 }

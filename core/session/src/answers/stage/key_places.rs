@@ -3,7 +3,7 @@
 use crate::memory::Memory;
 use std::rc::Rc;
 use vitrine_core::command_table::{Resolved, keys_of, resolve_any};
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::NodeIndex;
 use vitrine_protocol::questions::stage::KeyPlaces;
@@ -40,8 +40,8 @@ fn last_key(world: &World) -> Option<Vec<u8>> {
 
 /// The first key of each command that was typed lately, newest first.
 pub fn named_keys(world: &World) -> impl Iterator<Item = Vec<u8>> {
-    world.actions().iter().rev().take(ACTIONS_MAX).filter_map(|record| match &record.action {
-        Action::TypeLine { line, .. } if line.len() <= LINE_LEN_MAX => first_key(line),
+    world.actions().iter().rev().take(ACTIONS_MAX).filter_map(|record| match record.action.op() {
+        Op::TypeLine { line, .. } if line.len() <= LINE_LEN_MAX => first_key(&line),
         _ => None,
     })
 }

@@ -5,7 +5,7 @@ use vitrine_core::config::{Config, ConfigError, table};
 use vitrine_core::host::{ScriptEnd, ScriptStart, SentinelHost};
 use vitrine_core::sentinel::Sentinel;
 use vitrine_core::sim::ProgramKind;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, nearest};
 use vitrine_core::version::Version;
 use vitrine_protocol::lesson::markdown::Problem;
@@ -62,13 +62,10 @@ fn mistake(program: ProgramKind, conf: &str, text: &str, from: u32) -> Option<Pr
 }
 
 /// Returns the node and the new configuration, if the command writes one.
-fn written_by(command: &Command) -> Option<(&str, &str)> {
-    match command {
-        Command::Act(action @ (Action::WriteConf { node, .. } | Action::Restart { node, .. })) => {
-            Some((node, action.written_conf()?))
-        }
-        _ => None,
-    }
+fn written_by(command: &Command) -> Option<(String, &str)> {
+    let Command::Act(action) = command else { return None };
+    let (Op::WriteConf { node, .. } | Op::Restart { node, .. }) = action.op() else { return None };
+    Some((node, action.written_conf()?))
 }
 
 /// Returns the first error in the world's initial configurations.

@@ -6,7 +6,7 @@
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use vitrine_core::node::Node;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Compare, Condition, KeyState};
 use vitrine_core::sim::world::World;
 use vitrine_core::store::Db;
@@ -40,7 +40,7 @@ pub(super) fn may_abandon(line: &str) -> bool {
 pub(super) fn deletes_keys(lesson: &Lesson, step: usize) -> bool {
     lesson.steps[..=step].iter().flat_map(|step| &step.tasks).any(|task| match task {
         Task::Line(line) => {
-            matches!(line.command, Command::Say { .. } | Command::Act(Action::StartApp { .. }))
+            (matches!(line.command, Command::Say { .. }) || line.code().is_some())
                 && has_word(&line.command.to_string(), DELETING)
         }
         Task::Check(check) => matches!(
@@ -112,11 +112,11 @@ struct Writers {
 
 impl Writers {
     fn of(lesson: &Lesson, world: &World) -> Writers {
-        let runs = |command: &&Command| match command {
-            Command::Act(Action::StartWorkload { name, .. }) => {
-                world.workload_stats(name).is_none_or(|stats| stats.running)
+        let runs = |command: &&Command| match command.op() {
+            Some(Op::StartWorkload { name, .. }) => {
+                world.workload_stats(&name).is_none_or(|stats| stats.running)
             }
-            command => matches!(command, Command::Act(Action::StartApp { .. })),
+            op => matches!(op, Some(Op::StartApp { .. })),
         };
         let mut commands: Vec<Command> =
             lesson.world.steps.iter().map(|step| &step.what).filter(runs).cloned().collect();
@@ -127,11 +127,9 @@ impl Writers {
         }));
         let mut writers = Writers::default();
         for command in commands {
-            match command {
-                Command::Act(Action::StartWorkload { workload, .. }) => {
-                    writers.prefixes.push(workload.keys.prefix)
-                }
-                command => writers.text += &format!("{command}\n"),
+            match command.op() {
+                Some(Op::StartWorkload { workload, .. }) => writers.prefixes.push(workload.keys.prefix),
+                _ => writers.text += &format!("{command}\n"),
             }
         }
         writers

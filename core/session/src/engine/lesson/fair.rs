@@ -2,7 +2,8 @@
 //! nobody writes, or if the keys were deleted.
 
 use super::data::{any_master_blocks_writes, deletes_keys};
-use vitrine_core::sim::fault::{Action, FaultEntry, Scope};
+use vitrine_core::sim::fault::{FaultEntry, Scope};
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Compare, Condition, Expect, line_of, show_name};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::lesson::obstacles::OwnLines;
@@ -61,7 +62,7 @@ pub(super) fn first_check_on_data(lesson: &Lesson, step: usize) -> Option<usize>
     };
     let breaks = || {
         let lines = OwnLines::of(lesson, step);
-        let is_fault = |command: &Command| matches!(command, Command::Act(Action::Fault { .. }));
+        let is_fault = |command: &Command| matches!(command.op(), Some(Op::Fault { .. }));
         let in_steps = lesson.steps[..=step].iter().flat_map(|step| &step.tasks).filter_map(Task::line);
         let timed = lesson.world.steps.iter().map(|step| &step.what);
         timed.chain(in_steps.map(|line| &line.command)).any(is_fault)
@@ -173,7 +174,7 @@ impl FairnessRules {
 
     fn clients_were_left_alone(&self, world: &World, first_action: usize) -> Result<(), String> {
         for record in world.actions().iter().skip(first_action) {
-            if let Action::StopWorkload { name } = &record.action
+            if let Op::StopWorkload { name } = record.action.op()
                 && self.lines.begin_with(&format!("workload {name}"))
                 && !self.lines.have(&line_of(&record.action))
             {
@@ -181,7 +182,7 @@ impl FairnessRules {
             }
         }
         let active = world.active_faults();
-        for fault in active.iter().filter(|fault| !self.lines.have(&line_of(&fault.fault.clone().now()))) {
+        for fault in active.iter().filter(|fault| !self.lines.have(&fault.fault.kind().now().to_string())) {
             let cuts_off = |name: &String| {
                 matches!(&fault.scope, Scope::Link { a, b } if a == name || b == name)
                     || fault.sides.iter().any(|side| side.contains(name))

@@ -8,6 +8,7 @@ use super::step::StepRun;
 use super::wording::{NormalizedLine, is_read_only};
 use crate::engine::CLUSTER_TAB;
 use vitrine_core::sim::fault::{Action, ActionRecord};
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::scenario::{self, Answer, Command, Whom, line_of};
 use vitrine_core::sim::terminal::{TermKind, TermLine};
 use vitrine_core::sim::trace::Life;
@@ -70,24 +71,18 @@ impl LearnerActions {
 /// Returns true if an action counts as the learner's.
 fn counts(action: &Action) -> bool {
     !matches!(
-        action,
-        Action::OpenTerminal { .. }
-            | Action::AddClient { .. }
-            | Action::Connect { .. }
-            | Action::SyncDisk { .. }
+        action.op(),
+        Op::OpenTerminal { .. } | Op::AddClient { .. } | Op::Connect { .. } | Op::SyncDisk { .. }
     )
 }
 
 /// Returns true if two actions come from one command: `each>` or `blackout`.
 fn are_same_command(a: &ActionRecord, b: &ActionRecord) -> bool {
-    use vitrine_core::sim::fault::Fault::PowerLoss;
+    use FaultKind::PowerLoss;
     a.at_us == b.at_us
-        && match (&a.action, &b.action) {
-            (Action::TypeLine { line: a, .. }, Action::TypeLine { line: b, .. }) => a == b,
-            (
-                Action::Fault { fault: PowerLoss { .. }, .. },
-                Action::Fault { fault: PowerLoss { .. }, .. },
-            ) => true,
+        && match (a.action.op(), b.action.op()) {
+            (Op::TypeLine { line: a, .. }, Op::TypeLine { line: b, .. }) => a == b,
+            (Op::Fault { fault: PowerLoss { .. }, .. }, Op::Fault { fault: PowerLoss { .. }, .. }) => true,
             _ => false,
         }
 }
@@ -261,7 +256,7 @@ impl StepRun {
             return;
         }
         for record in world.actions().iter().skip(self.actions.seen) {
-            let is_typed = matches!(record.action, Action::TypeLine { .. } | Action::Interrupt { .. });
+            let is_typed = matches!(record.action.op(), Op::TypeLine { .. } | Op::Interrupt { .. });
             if counts(&record.action) && !is_typed && self.pressed.is_none() {
                 self.own_solution |= !self.on_command(&line_of(&record.action));
                 self.actions.has_deviated |= self.own_solution;

@@ -23,7 +23,7 @@ use hold::{Hold, WAITS_FOR_ANSWER};
 use result::journal::{Journal, spot};
 use std::rc::Rc;
 use step::StepRun;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Condition, Remark, TimeCommand};
 use vitrine_core::sim::terminal::TermLine;
 use vitrine_core::sim::timeline::{BranchId, Place, Timeline};
@@ -137,7 +137,7 @@ impl LessonRun {
         self.follow_branch(time);
         let world = time.world();
         match command {
-            Command::Act(Action::Blackout { .. }) => {
+            Command::Act(action) if matches!(action.op(), Op::Blackout { .. }) => {
                 if self.step.on_command(&command.to_string()) {
                     self.step.actions.recount(world);
                 }

@@ -10,8 +10,8 @@ use crate::engine::{CLUSTER_TAB, Engine};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
-use vitrine_core::sim::fault::Action;
-use vitrine_core::sim::scenario::{Command, Compare, Condition, PREFIX, Whom};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::{Command, Compare, Condition, Host, PREFIX, Whom};
 use vitrine_data::SECOND_US;
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::text::{Lesson, LessonStep, Task};
@@ -216,7 +216,7 @@ impl SimulatedLearner {
                 }
             }
             Strategy::AllOff { .. } => {
-                drop(self.engine.time.act(Action::Blackout { nodes: Vec::new(), for_us: None }))
+                drop(self.engine.time.apply(Op::Blackout { nodes: Vec::new(), for_us: None }))
             }
             Strategy::Pace(_) | Strategy::Typed | Strategy::Reversed | Strategy::Cheated { .. } => {}
         }
@@ -305,7 +305,9 @@ impl SimulatedLearner {
                 let (target, line) = shown.split_once(' ').unwrap_or((shown, ""));
                 (CLUSTER_TAB, format!("{target} {}", in_lowercase(line)))
             }
-            Command::Act(Action::StartApp { .. }) => (CLUSTER_TAB, format!("{PREFIX}{command}")),
+            _ if matches!(command.op(), Some(Op::StartApp { .. })) => {
+                (CLUSTER_TAB, format!("{PREFIX}{command}"))
+            }
             _ => {
                 let is_node = |word: &str| self.engine.world().node_index(word).is_some();
                 let words = shown

@@ -142,7 +142,7 @@ fn open_and_share_errors_have_a_message() {
     let mut rng = vitrine_core::rng::Rng::new(1);
     let noise: Vec<u8> = (0..10_000).flat_map(|_| rng.next_u64().to_le_bytes()).collect();
     again
-        .act_all(vec![vitrine_core::sim::Action::Upload {
+        .act_all(vec![vitrine_core::sim::model::Op::Upload {
             node: "A1".into(),
             path: "noise".into(),
             body: noise.into(),

@@ -4,6 +4,7 @@
 use super::Moment;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Compare, Condition, Expect, expand};
 use vitrine_core::sim::world::World;
 
@@ -39,8 +40,8 @@ pub fn name_ids(lines: &mut [Command], first: &Ids, before: &World, after: &Worl
 
 /// The terminal in which an action starts `redis-cli --cluster`, if it does.
 pub fn tool_terminal(action: &Action) -> Option<u32> {
-    let Action::TypeLine { terminal, line } = action else { return None };
-    matches!(line.split_whitespace().next(), Some("redis-cli" | "--cluster")).then_some(*terminal)
+    let Op::TypeLine { terminal, line } = action.op() else { return None };
+    matches!(line.split_whitespace().next(), Some("redis-cli" | "--cluster")).then_some(terminal)
 }
 
 /// Returns the peer addresses that each running cluster node knows.

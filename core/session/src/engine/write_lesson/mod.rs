@@ -8,6 +8,7 @@ use super::lines::abbreviate;
 use steps::Step;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::fault::{Action, ActionRecord};
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{
     Command, Compare, Condition, Expect, KeyState, ProcessState, Scenario, SentinelState, TimedCommand, When,
     Whom,
@@ -48,7 +49,7 @@ impl Engine {
         let mut moments = self.moments(stand_in)?;
         if let Some(first) = moments.first_mut() {
             // Zones that are there from the start belong to the world.
-            let is_zone = |line: &mut Command| matches!(line, Command::Act(Action::Zone { .. }));
+            let is_zone = |line: &mut Command| matches!(line.op(), Some(Op::Zone { .. }));
             head.steps.extend(
                 first.lines.extract_if(.., is_zone).map(|what| TimedCommand { when: When::Next, what }),
             );
@@ -108,14 +109,14 @@ impl Engine {
     fn moments(&self, mut stand_in: Option<StandIn>) -> Result<Vec<Moment>, String> {
         let terminals: OrdMap<u32, Whom> =
             self.terminals.console.terminals().map(|(whom, terminal)| (terminal, whom.clone())).collect();
-        let line = |action: &Action| match action {
-            Action::OpenTerminal { .. } | Action::SyncDisk { .. } | Action::AddClient { .. } => None,
-            Action::Connect { .. } | Action::Send { .. } | Action::Disconnect { .. } => None,
-            Action::TypeLine { terminal, line } => {
+        let line = |action: &Action| match &action.op() {
+            Op::OpenTerminal { .. } | Op::SyncDisk { .. } | Op::AddClient { .. } => None,
+            Op::Connect { .. } | Op::Send { .. } | Op::Disconnect { .. } => None,
+            Op::TypeLine { terminal, line } => {
                 let whom = terminals.get(terminal).cloned().unwrap_or(Whom::Cluster);
                 Some(Command::Say { whom, line: line.clone() })
             }
-            action => Some(Command::Act(action.clone())),
+            _ => Some(Command::Act(action.clone())),
         };
         let mut moments: Vec<Moment> = Vec::new();
         for ActionRecord { at_us, action, .. } in self.world().actions().iter() {
@@ -153,13 +154,20 @@ fn without_secrets(line: &Command) -> Command {
     let mut line = line.clone();
     match &mut line {
         Command::Say { line, .. } => *line = masked(line),
-        Command::Act(Action::StartWorkload { workload, .. }) if !workload.password.is_empty() => {
-            workload.password = MASK.to_owned()
-        }
-        Command::Act(Action::MoveSlots { login, .. }) => *login = None,
-        Command::Act(action) if action.written_conf().is_none() => {}
-        Command::Act(Action::AddNode { node }) => node.conf = None,
-        Command::Act(action) => action.written_conf_mut().into_iter().for_each(|conf| *conf = "…".to_owned()),
+        Command::Act(action) => action.edit(|op| {
+            let has_conf = op.written_conf().is_some();
+            match op {
+                Op::StartWorkload { workload, .. } if !workload.password.is_empty() => {
+                    workload.password = MASK.to_owned()
+                }
+                Op::MoveSlots { login, .. } => *login = None,
+                Op::AddNode { node, .. } if has_conf => node.conf = None,
+                Op::WriteConf { conf, .. } | Op::Restart { conf: Some(conf), .. } if has_conf => {
+                    *conf = "…".to_owned()
+                }
+                _ => {}
+            }
+        }),
         _ => {}
     }
     line
@@ -200,7 +208,7 @@ fn checks(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
     }
     for line in &moment.lines {
         // Not `moved`: that still holds from an earlier move.
-        if let Command::Act(Action::MoveSlots { to, .. }) = line
+        if let Some(Op::MoveSlots { to, .. }) = &line.op()
             && let Some(cluster) = after.node(to).and_then(|node| node.cluster())
         {
             let count = cluster.myself().slots.len().into();

@@ -3,7 +3,7 @@
 
 use super::of_line;
 use std::mem::discriminant;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Condition, Expect, Whom};
 use vitrine_core::sim::world::World;
 
@@ -15,19 +15,19 @@ pub struct Step {
 
 /// Returns true if a command may change which nodes run.
 fn stops_or_starts(line: &Command) -> bool {
-    use Action as A;
     matches!(
-        line,
-        Command::Act(
-            A::Fault { .. }
-                | A::Blackout { .. }
-                | A::EndFault { .. }
-                | A::Heal { .. }
-                | A::Start { .. }
-                | A::Restart { .. }
-                | A::Resume { .. }
-                | A::AddNode { .. }
-                | A::RemoveNode { .. }
+        line.op(),
+        Some(
+            Op::Fault { .. }
+                | Op::Blackout { .. }
+                | Op::EndFault { .. }
+                | Op::Heal { .. }
+                | Op::HealDns
+                | Op::Start { .. }
+                | Op::Restart { .. }
+                | Op::Resume { .. }
+                | Op::AddNode { .. }
+                | Op::RemoveNode { .. }
         )
     )
 }
@@ -67,19 +67,18 @@ pub fn with_each(lines: &[Command], before: &World, after: &World) -> Vec<Comman
 
 /// Returns true if a command is of the same kind as the previous one, or completes it.
 fn continues(before: &Command, line: &Command) -> bool {
-    use Action as A;
     let verb = |line: &str| line.split_whitespace().next().map(str::to_ascii_uppercase);
-    let is_on_disk =
-        |action: &Action| matches!(action, A::AddNode { .. } | A::Upload { .. } | A::DeleteFile { .. });
-    match (before, line) {
-        (Command::Say { line: one, .. }, Command::Say { line: other, .. }) => verb(one) == verb(other),
-        // A node that restarted immediately must not stay down while the learner reads.
-        (Command::Act(_), Command::Act(A::Start { .. })) => true,
-        (Command::Act(one), Command::Act(other)) => {
-            discriminant(one) == discriminant(other) || (is_on_disk(one) && is_on_disk(other))
-        }
-        _ => false,
+    if let (Command::Say { line: one, .. }, Command::Say { line: other, .. }) = (before, line) {
+        return verb(one) == verb(other);
     }
+    let (Some(one), Some(other)) = (before.op(), line.op()) else { return false };
+    let both = |is: fn(&Op) -> bool| is(&one) && is(&other);
+    // A node that restarted immediately must not stay down while the learner reads.
+    matches!(other, Op::Start { .. })
+        || discriminant(&one) == discriminant(&other)
+        || both(|op| matches!(op, Op::AddNode { .. } | Op::Upload { .. } | Op::DeleteFile { .. }))
+        || both(|op| matches!(op, Op::WriteConf { .. } | Op::SetMachine { .. }))
+        || both(|op| matches!(op, Op::Heal { .. } | Op::HealDns))
 }
 
 /// Returns true if a check may test this command's effect.

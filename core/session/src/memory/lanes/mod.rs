@@ -6,7 +6,8 @@ use sentinel::Party;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use vitrine_core::event::{Event, Opinion};
-use vitrine_core::sim::fault::{self, Action};
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::trace::explain::action_words;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
@@ -316,31 +317,30 @@ impl Lanes {
 
 /// Returns an action's mark on the row of faults, with the engine's description. Typed commands have no mark.
 pub fn action_mark(action: &Action) -> Option<(TapeMark, String)> {
-    use fault::{Action as A, Fault as F};
-    let mark = match action {
-        A::Fault { fault, .. } => match fault {
-            F::Kill { .. } => TapeMark::Kill,
-            F::PowerLoss { .. } | F::PowerLossAt { .. } => TapeMark::Crash,
-            F::Shutdown { .. } => TapeMark::Shutdown,
-            F::Pause { .. } => TapeMark::Pause,
-            F::Partition { .. } => TapeMark::Wall,
+    let mark = match action.op() {
+        Op::Fault { fault, .. } => match fault {
+            FaultKind::Kill { .. } => TapeMark::Kill,
+            FaultKind::PowerLoss { .. } | FaultKind::PowerLossAt { .. } => TapeMark::Crash,
+            FaultKind::Shutdown { .. } => TapeMark::Shutdown,
+            FaultKind::Pause { .. } => TapeMark::Pause,
+            FaultKind::Partition { .. } => TapeMark::Wall,
             _ => TapeMark::Other(vitrine_protocol::faults::row_with(action.icon())),
         },
-        A::Blackout { .. } => TapeMark::Crash,
-        A::Start { .. } | A::Restart { .. } => TapeMark::Restart,
-        A::Resume { .. } => TapeMark::Resume,
-        A::Heal { .. } | A::EndFault { .. } => TapeMark::Heal,
-        A::OpenTerminal { .. }
-        | A::TypeLine { .. }
-        | A::Interrupt { .. }
-        | A::AddClient { .. }
-        | A::Connect { .. }
-        | A::Send { .. }
-        | A::Disconnect { .. }
-        | A::StartApp { .. }
-        | A::StopApp { .. }
-        | A::Zone { .. }
-        | A::SyncDisk { .. } => return None,
+        Op::Blackout { .. } => TapeMark::Crash,
+        Op::Start { .. } | Op::Restart { .. } => TapeMark::Restart,
+        Op::Resume { .. } => TapeMark::Resume,
+        Op::Heal { .. } | Op::HealDns | Op::EndFault { .. } => TapeMark::Heal,
+        Op::OpenTerminal { .. }
+        | Op::TypeLine { .. }
+        | Op::Interrupt { .. }
+        | Op::AddClient { .. }
+        | Op::Connect { .. }
+        | Op::Send { .. }
+        | Op::Disconnect { .. }
+        | Op::StartApp { .. }
+        | Op::StopApp { .. }
+        | Op::Zone { .. }
+        | Op::SyncDisk { .. } => return None,
         _ => TapeMark::Other(vitrine_protocol::faults::row_with(action.icon())),
     };
     Some((mark, action_words(action)))
@@ -349,6 +349,7 @@ pub fn action_mark(action: &Action) -> Option<(TapeMark, String)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use vitrine_core::sim::fault;
 
     fn change(number: u64, node: Option<u32>, what: TapeKind) -> TapeChange {
         TapeChange { number, at_us: number * 10, node, what }

@@ -10,9 +10,9 @@ use crate::state::faults;
 use crate::state::faults::{Family, On, ROWS, Row, Subject, name_of, rows_of};
 use crate::state::overlays::{MenuTarget, Sheet};
 use crate::state::tray::Tab;
-use vitrine_core::sim::Action;
 use vitrine_core::sim::machine::MachinePart;
-use vitrine_core::sim::scenario::{Command, Whom, line_of, parse_line};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::{Command, Whom, parse_line};
 use vitrine_core::version::Version;
 use vitrine_protocol::model::{ActiveFault, Belief, Boot, Cluster, LinkState, Node, NodeIndex, Process};
 use vitrine_protocol::questions::messages::Message;
@@ -266,7 +266,7 @@ fn machines(i: NodeIndex, n: &Node) -> Vec<MenuItem> {
         return settings(n);
     }
     let restart = |&version: &Version| {
-        line("i-restart", &format!("Restart as {version}"), &line_of(&Action::restart_as(&n.name, version)))
+        line("i-restart", &format!("Restart as {version}"), &Op::restart_as(&n.name, version).to_string())
     };
     let restarts = Version::ALL.iter().filter(|&&version| version != n.version).map(restart);
     let others = [

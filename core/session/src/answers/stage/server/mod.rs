@@ -14,8 +14,8 @@ use crate::memory::notes::conf_on_disk;
 use vitrine_core::config::Config;
 use vitrine_core::node::Node;
 use vitrine_core::sim::Unsynced;
-use vitrine_core::sim::fault::{Action, Fault};
 use vitrine_core::sim::ledger::Status;
+use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::questions::stage::server::{
@@ -146,12 +146,12 @@ fn restarted(world: &World, entry: &NodeEntry, config: &Config, stop: Stop) -> O
     }
     let node = entry.name.clone();
     let fault = match stop {
-        Stop::Kill => Fault::Kill { node: node.clone() },
-        Stop::PowerCut => Fault::PowerLoss { node: node.clone(), unsynced: Unsynced::Lost },
+        Stop::Kill => FaultKind::Kill { node: node.clone() },
+        Stop::PowerCut => FaultKind::PowerLoss { node: node.clone(), unsynced: Unsynced::Lost },
     };
     let mut copy = world.unobserved();
-    copy.act(Action::Fault { fault, for_us: None }).ok()?;
-    copy.act(Action::Start { node }).ok()?;
+    copy.apply(Op::Fault { fault, for_us: None }).ok()?;
+    copy.apply(Op::Start { node }).ok()?;
     for _ in 0..RESTART_EVENTS_MAX {
         if copy.node(&entry.name).is_none_or(|node| !node.status().loading) {
             return Some(copy);

@@ -1,8 +1,8 @@
 //! Why a server in a pod is down, or gets no clients.
 
 use super::{Subject, process};
-use vitrine_core::sim::fault::Fault;
 use vitrine_core::sim::kubernetes::{Kind, PodStatus};
+use vitrine_core::sim::model::FaultKind;
 use vitrine_core::sim::trace::Life;
 
 /// Returns the text of a pod's last event with this reason.
@@ -63,7 +63,7 @@ fn cause(it: Subject<'_>, pod: &PodStatus, life: &Life, since_us: u64) -> String
 pub fn down(it: Subject<'_>, life: &Life, since_us: u64) -> Option<String> {
     let name = it.to_string();
     let is_held = it.world.active_faults().iter().any(|entry| {
-        let lasts = entry.until_us.is_some() || matches!(entry.fault, Fault::Shutdown { .. });
+        let lasts = entry.until_us.is_some() || matches!(entry.fault.kind(), FaultKind::Shutdown { .. });
         entry.stops && lasts && entry.fault.node().as_ref() == Some(&name)
     });
     if is_held || matches!(life, Life::Paused | Life::PowerLost) {

@@ -6,7 +6,7 @@
 use super::record::{Entry, Move, Record};
 use crate::engine::Engine;
 use crate::engine::lesson::step::StepRun;
-use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, engine_hash, line_of};
 use vitrine_core::sim::timeline::{BranchId, Place, Timeline};
 use vitrine_protocol::lesson::text::Lesson;
@@ -173,7 +173,7 @@ impl Engine {
             let mut lines = run.step.text().tasks.iter().filter_map(|task| task.line());
             lines.any(|line| line.command == *command)
         };
-        if matches!(command, Command::Act(Action::Blackout { .. })) || (!acts(command) && is_of_step()) {
+        if matches!(command.op(), Some(Op::Blackout { .. })) || (!acts(command) && is_of_step()) {
             run.journal.line(before, Move::Line(command.to_string()), command, &self.time);
         }
     }

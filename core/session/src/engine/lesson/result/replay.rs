@@ -9,8 +9,8 @@ use crate::engine::{CLUSTER_TAB, Engine};
 use std::collections::VecDeque;
 use vitrine_collections::OrdMap;
 use vitrine_core::cost::CostModel;
-use vitrine_core::sim::fault::Action;
-use vitrine_core::sim::scenario::{Command, engine_hash, parse_line};
+use vitrine_core::sim::model::Op;
+use vitrine_core::sim::scenario::{Command, Host, engine_hash, parse_line};
 use vitrine_protocol::lesson::TaskState;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 use vitrine_protocol::teach::{Outcome, StepVerdict, Verdict};
@@ -150,7 +150,10 @@ impl Replay {
                 }
             }
             Move::Line(line) => match parse_line(&line).ok()? {
-                Command::Act(Action::Blackout { .. }) if run.step.actions.before_lesson.is_some() => {
+                Command::Act(action)
+                    if matches!(action.op(), Op::Blackout { .. })
+                        && run.step.actions.before_lesson.is_some() =>
+                {
                     self.engine.line(CLUSTER_TAB, &line).ok();
                 }
                 command if acts(&command) => return None,
@@ -173,15 +176,15 @@ impl Replay {
     }
 
     fn act(&mut self, line: &str) -> Option<()> {
-        let Ok(Command::Act(action)) = parse_line(line) else { return None };
+        let op = parse_line(line).ok()?.op()?;
         let has_begun = self.engine.lesson.as_ref()?.step.actions.before_lesson.is_some();
         // A link must not change the world before the first step, where the judge would miss it. The page
         // itself only syncs the disks.
-        if !has_begun && !self.verdict.own && !matches!(action, Action::SyncDisk { .. }) {
+        if !has_begun && !self.verdict.own && !matches!(op, Op::SyncDisk { .. }) {
             return None;
         }
-        let opens_terminal = matches!(action, Action::OpenTerminal { .. });
-        self.engine.time.act(action).ok()?;
+        let opens_terminal = matches!(op, Op::OpenTerminal { .. });
+        self.engine.time.apply(op).ok()?;
         if opens_terminal {
             self.engine.terminals.console.resume(self.engine.time.world());
         }
