@@ -61,7 +61,10 @@ fn pods(edits: &[(&str, &str)], lines: &str) -> World {
 fn gaps(edits: &[(&str, &str)], lines: &str) -> Vec<String> {
     let text = header(edits) + lines;
     assert!(refusal(&text).contains("accept gaps"));
-    plays(&text.replacen("END\n", "END\n# vitrine: accept gaps\n", 1)).pod_gaps().cloned().collect()
+    plays(&text.replacen("END\n", "END\n# vitrine: accept gaps\n", 1))
+        .pod_gaps()
+        .map(ToString::to_string)
+        .collect()
 }
 
 /// When a pod had the events whose text starts like this, in seconds.

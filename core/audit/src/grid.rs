@@ -8,6 +8,7 @@ use crate::scenario::Witness;
 use crate::{Cell, Failure, Finding, Level, Outcome, Report, Verdict};
 use std::cmp::Reverse;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
+use vitrine_core::sim::model::Gap;
 use vitrine_data::numbers::{count, names, time};
 
 /// The effect of a finding that the baseline shows.
@@ -201,7 +202,7 @@ impl Grid {
             gaps: if self.plan.accepts_gaps {
                 Vec::new()
             } else {
-                [self.plan.manifest_gaps.clone(), gaps].concat()
+                self.plan.manifest_gaps.iter().map(Gap::to_string).chain(gaps).collect()
             },
             ..Report::default()
         }
@@ -210,7 +211,7 @@ impl Grid {
     /// Returns what the pods did in the baseline or in any run that is not simulated.
     pub fn script_gaps(&self) -> Vec<String> {
         let all = self.plan.script_gaps.iter().chain(self.runs.values().flatten().flat_map(|run| &run.gaps));
-        all.map(|gap| self.plan.secrets.hide(gap)).collect::<OrdSet<_>>().into_iter().collect()
+        all.map(|gap| self.plan.secrets.hide(&gap.text)).collect::<OrdSet<_>>().into_iter().collect()
     }
 
     /// Returns whether every run has measured its failure.

@@ -4,10 +4,13 @@
 use crate::cause::Cause;
 use crate::measurement::Symptom;
 use crate::pods::container_of;
-use crate::pods::watch::{GRACE_OVER, Watch, fatal_probe};
+use crate::pods::watch::Watch;
 use vitrine_collections::OrdMap;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::memory::{MemoryEvent, MemoryEventKind};
+use vitrine_core::sim::model::ContainerEvent::{GracePeriodOver, ProbeFailed};
+use vitrine_core::sim::model::SupervisorEvent::{CheckFailed, StopTimeoutOver, Unhealthy};
+use vitrine_core::sim::model::{Observation, ProbeKind};
 use vitrine_core::sim::process::LogLine;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::size::SizeTask;
@@ -19,10 +22,6 @@ use vitrine_lab::scale::{self, Scale};
 
 /// What a replica logs when a full sync begins.
 pub const FULL_SYNC: &str = "Full resync from master";
-/// Parts of a supervisor's log lines.
-const UNHEALTHY: &str = "unhealthy, sending SIGTERM";
-const STOP_TIMEOUT: &str = "stop timeout is over";
-const FAILED_CHECK: &str = "health check failed";
 /// The longest usual time between two runs of a probe.
 const PROBE_US: u64 = 30 * crate::SECOND_US;
 /// A replica that begins this many full syncs after a failure has ended will not finish one.
@@ -128,20 +127,32 @@ impl Incidents {
         for line in world.log_after(world.name_of_host(node), self.nodes[node as usize].line) {
             let seen = &mut self.nodes[node as usize];
             seen.line = line.number;
-            self.pods.read(world, node, line.at_us, &line.text);
-            if let Some(output) = fatal_probe(&line.text).filter(|_| seen.was_running) {
-                seen.failed_check = output.to_owned();
-                self.judge_unhealthy(world, node);
-            } else if line.text.contains(FAILED_CHECK) {
-                seen.failed_check = line.text.split_once("): ").map_or("", |it| it.1).to_owned();
-            } else if line.text.contains(UNHEALTHY) {
-                self.judge_unhealthy(world, node);
-            } else if line.text.contains(STOP_TIMEOUT) || line.text.contains(GRACE_OVER) {
-                self.judge_stop_timeout(world, node);
-            } else if line.text.starts_with(FULL_SYNC) && self.scale.bytes > 0 {
-                seen.full_syncs += 1;
-                self.first_full_sync.get_or_insert((node, world.now_us()));
-                self.judge_full_syncs(world, node);
+            self.pods.read(world, node, line);
+            let what = world.observation(node, line);
+            let phrase = what.and_then(Observation::key_phrase).unwrap_or_default();
+            match what {
+                Some(Observation::Container {
+                    event: ProbeFailed { kind, failures, limit, output }, ..
+                }) if *kind != ProbeKind::Readiness && failures == limit && seen.was_running => {
+                    seen.failed_check = output.trim().to_owned();
+                    self.judge_unhealthy(world, node, phrase);
+                }
+                Some(Observation::Supervisor(CheckFailed { output, .. })) => {
+                    seen.failed_check.clone_from(output)
+                }
+                Some(Observation::Supervisor(Unhealthy { is_stopped: true })) => {
+                    self.judge_unhealthy(world, node, phrase)
+                }
+                Some(
+                    Observation::Supervisor(StopTimeoutOver)
+                    | Observation::Container { event: GracePeriodOver, .. },
+                ) => self.judge_stop_timeout(world, node, phrase),
+                None if line.text.starts_with(FULL_SYNC) && self.scale.bytes > 0 => {
+                    seen.full_syncs += 1;
+                    self.first_full_sync.get_or_insert((node, world.now_us()));
+                    self.judge_full_syncs(world, node);
+                }
+                _ => {}
             }
         }
     }
@@ -153,8 +164,13 @@ impl Incidents {
         seen.task = progress.map(|it| (it.task, it.left_us().map(|left_us| left_us + it.elapsed_us)));
         let life = world.node_entry(node).map(|entry| entry.process);
         // A probe that began during a pause can fail just after it.
-        let is_probed =
-            |line: &LogLine| line.at_us + PROBE_US > world.now_us() && line.text.contains("probe of");
+        let is_probed = |line: &LogLine| {
+            line.at_us + PROBE_US > world.now_us()
+                && matches!(
+                    world.observation(node, line),
+                    Some(Observation::Container { event: ProbeFailed { .. }, .. })
+                )
+        };
         let is_suspect = seen.was_paused && world.is_pod(node) && world.log_after(name, 0).any(is_probed);
         (seen.was_paused, seen.was_running) =
             (life == Some(Life::Paused) || is_suspect, life == Some(Life::Running));
@@ -169,15 +185,15 @@ impl Incidents {
         }
     }
 
-    fn judge_unhealthy(&mut self, world: &World, node: u32) {
+    fn judge_unhealthy(&mut self, world: &World, node: u32, line: &str) {
         let (name, seen) = (world.name_of_host(node), &self.nodes[node as usize]);
         // A check is meant to find a frozen process, and a full disk has its own finding.
         if seen.was_paused || seen.failed_check.contains("MISCONF") {
             return;
         }
-        let (check, supervisor, line) = match world.is_pod(node) {
-            true => ("liveness or startup probe", "the kubelet", "probe of container"),
-            false => ("health check", "its supervisor", UNHEALTHY),
+        let (check, supervisor) = match world.is_pod(node) {
+            true => ("liveness or startup probe", "the kubelet"),
+            false => ("health check", "its supervisor"),
         };
         let why = match seen.task {
             Some((SizeTask::Load, total_us)) => format!(
@@ -199,7 +215,7 @@ impl Incidents {
         self.add_logged(world, node, Cause::LivenessKill, why, line);
     }
 
-    fn judge_stop_timeout(&mut self, world: &World, node: u32) {
+    fn judge_stop_timeout(&mut self, world: &World, node: u32, line: &str) {
         let Some((SizeTask::Save, total_us)) = self.nodes[node as usize].task else { return };
         let name = world.name_of_host(node);
         // A server syncs its append-only file before it saves, and restarts from that file.
@@ -208,13 +224,11 @@ impl Incidents {
         {
             return;
         }
-        let (supervisor, timeout_us, line) = match container_of(world, node) {
-            Some((workload, _)) => ("the kubelet", workload.template.grace_us, GRACE_OVER),
-            None => (
-                "its supervisor",
-                scale::machine(world, node).supervisor.map_or(0, |it| it.stop_timeout_us),
-                STOP_TIMEOUT,
-            ),
+        let (supervisor, timeout_us) = match container_of(world, node) {
+            Some((workload, _)) => ("the kubelet", workload.template.grace_us),
+            None => {
+                ("its supervisor", scale::machine(world, node).supervisor.map_or(0, |it| it.stop_timeout_us))
+            }
         };
         let why = format!(
             "{name} needs {} to save at shutdown, and {supervisor} kills it after {}. It restarts from its \

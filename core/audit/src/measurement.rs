@@ -5,6 +5,7 @@ use crate::cause::Cause;
 use crate::plan::Case;
 use vitrine_core::sim::ActionRecord;
 use vitrine_core::sim::kubernetes::Addresses;
+use vitrine_core::sim::model::Gap;
 
 /// Actions with their virtual times.
 pub type Script = Vec<ActionRecord>;
@@ -76,7 +77,7 @@ pub struct Measurement {
     /// When the probes started.
     pub start_us: u64,
     /// What the pods have done that is not simulated.
-    pub gaps: Vec<String>,
+    pub gaps: Vec<Gap>,
     /// Which addresses new pods got, if the run has chosen that.
     pub addresses: Option<Addresses>,
     /// Its failure and its seed.

@@ -9,6 +9,7 @@ use crate::{Failure, Options, Role, Target, TargetKind};
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::World;
 use vitrine_core::sim::machine::{Machine, RestartPolicy};
+use vitrine_core::sim::model::Gap;
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::sim::workload::Pace;
 use vitrine_data::numbers::{bytes, count, names, time};
@@ -60,9 +61,9 @@ pub struct Plan {
     pub not_tried: Vec<String>,
     pub remarks: Vec<String>,
     /// What the manifest lacks. It prevents a pass.
-    pub manifest_gaps: Vec<String>,
+    pub manifest_gaps: Vec<Gap>,
     /// What the pods did in the baseline that is not simulated. Any finding may be due to it.
-    pub script_gaps: Vec<String>,
+    pub script_gaps: Vec<Gap>,
     pub accepts_gaps: bool,
     pub secrets: Secrets,
 }
@@ -278,7 +279,7 @@ impl Plan {
         plan.judge_services(world, layout);
         plan.describe_pods(world, layout);
         plan.manifest_gaps = world.manifest().map(|it| it.gaps.clone()).unwrap_or_default();
-        plan.script_gaps = world.pod_gaps().skip(plan.manifest_gaps.len()).cloned().collect();
+        plan.script_gaps = crate::pods::runtime_gaps(world);
         plan.accepts_gaps = options.accepts_gaps || world.first_setup().accepts_gaps();
         plan.secrets = Secrets::of(world);
         plan

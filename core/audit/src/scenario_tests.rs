@@ -4,7 +4,7 @@ use crate::baseline::Baseline;
 use crate::grid::Grid;
 use crate::lab::Lab;
 use crate::pods::event_proof;
-use crate::pods::watch::DELETED;
+use crate::pods::watch::is_deletion;
 use crate::runner::{Job, Output, Runner};
 use crate::scale_tests::{measure, plan, run, runner, world};
 use crate::{Failure, SECOND_US};
@@ -92,8 +92,8 @@ fn a_scenario_that_ends_with_an_outage_expects_no_later_errors() {
 fn a_scenario_expects_no_event_that_has_left_the_log() {
     let deleted = "kubectl delete pod db-0\nrun for 10s";
     let flood = r#"db-0> EVAL "for i = 1, 1000 do redis.log(redis.LOG_WARNING, 'busy') end" 0"#;
-    assert!(event_proof(&world(&[TWO_CONTAINERS, deleted]), 0, DELETED).is_some());
-    assert_eq!(event_proof(&world(&[TWO_CONTAINERS, deleted, flood]), 0, DELETED), None);
+    assert!(event_proof(&world(&[TWO_CONTAINERS, deleted]), 0, is_deletion).is_some());
+    assert_eq!(event_proof(&world(&[TWO_CONTAINERS, deleted, flood]), 0, is_deletion), None);
 }
 
 /// Two masters swap their addresses. db-3 ignores the PINGs that would tell it so.

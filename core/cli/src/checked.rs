@@ -2,6 +2,7 @@
 
 use crate::files::{Remarks, reworded};
 use serde_json::{Value, json};
+use vitrine_core::sim::model::Gap;
 use vitrine_data::Verdict;
 use vitrine_files::gaps::Doubt;
 use vitrine_files::outgoing::Secrets;
@@ -72,8 +73,8 @@ impl Checked {
         let Remarks { notes, gaps, secrets } = remarks;
         self.hide(secrets);
         self.remarks.notes.extend(notes.iter().cloned().chain(gaps.remarks().map(|it| reworded(&it))));
-        self.remarks.gaps.open.extend(gaps.open.iter().map(|gap| reworded(gap)));
-        let headline = match gaps.doubt(self.verdict) {
+        self.remarks.gaps.open.extend(gaps.open.iter().map(|gap| Gap::new(gap.kind, reworded(gap))));
+        let headline = match Doubt::of(gaps, self.verdict) {
             Some(Doubt::Rejected) => &Doubt::Rejected.text(),
             Some(Doubt::Open) => {
                 "Nothing failed, but the input has problems. Fix them, or pass --allow-missing."

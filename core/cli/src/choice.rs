@@ -1,6 +1,7 @@
 //! Chooses one of the setups that the files describe.
 
 use crate::files::{Collected, Remarks, list, reworded};
+use vitrine_core::sim::model::Gap;
 use vitrine_files::incoming::{Found, Incoming, Kind, Offer, PageFile, Server, Servers};
 use vitrine_files::path::file_name;
 
@@ -87,7 +88,7 @@ pub(crate) fn choose<'a>(
         if let Offer::Servers(servers) = offer {
             remarks.notes.push(format!("Ignored {servers}."));
             remarks.notes.extend(servers.notes.iter().map(|note| reworded(note)));
-            remarks.gaps.open.extend(servers.missing.iter().map(|missing| reworded(missing)));
+            remarks.gaps.open.extend(servers.missing.iter().map(|missing| Gap::omitted(reworded(missing))));
         }
     }
     let chosen = match (choice, setups.len()) {

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
-use vitrine_files::gaps::Gaps;
+use vitrine_core::sim::model::{Gap, Gaps};
 use vitrine_files::incoming::{Brought, Found, ReadAt};
 use vitrine_files::outgoing::Secrets;
 
@@ -206,7 +206,9 @@ impl Collected {
                         (format!("{}/{own}", path.trim_end_matches('/')), format!("{name}/{own}"));
                     match host.open(&path) {
                         Ok(entry) => self.add(host, entry, &path, &name, depth + 1)?,
-                        Err(why) => self.remarks.gaps.open.push(format!("Cannot read {path}: {why}.")),
+                        Err(why) => {
+                            self.remarks.gaps.open.push(Gap::omitted(format!("Cannot read {path}: {why}.")))
+                        }
                     }
                 }
             }
@@ -225,7 +227,7 @@ impl Collected {
                 || self.named.contains(path)
                 || self.named.contains(&format!("{path}.gz"))
             {
-                self.remarks.gaps.open.push(format!("Not used: {}", reworded(found)));
+                self.remarks.gaps.open.push(Gap::omitted(format!("Not used: {}", reworded(found))));
             } else {
                 ignored.push(path);
             }

@@ -6,14 +6,13 @@ use crate::files::{Collected, Host, Remarks, reworded};
 use crate::request::{EVENTS_MAX, Request};
 use std::collections::BTreeMap;
 use vitrine_core::sim::machine::{ALL_NODES, MachineChange};
-use vitrine_core::sim::model::Op;
+use vitrine_core::sim::model::{Gap, Gaps, Op};
 use vitrine_core::sim::scenario::{Scenario, TimedCommand};
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::Setup as Nodes;
 use vitrine_core::sim::{Life, World};
 use vitrine_core::version::Version;
 use vitrine_data::SECOND_US;
-use vitrine_files::gaps::{self, Gaps};
 use vitrine_files::incoming::{Found, Images, Offer, PageFile, Problem, Servers, recognise};
 use vitrine_files::outgoing::Secrets;
 use vitrine_files::pod_start;
@@ -171,7 +170,7 @@ impl Setup {
         remarks.notes.extend(incoming.notes().iter().map(|note| reworded(note)));
         let cause = problems.iter().position(|it| has_no_setup && matches!(it, Problem::NoConfigMap { .. }));
         let cause = cause.map(|at| reworded(&problems.remove(at)));
-        remarks.gaps.open.extend(problems.iter().map(|problem| reworded(problem)));
+        remarks.gaps.open.extend(problems.iter().map(|problem| Gap::omitted(reworded(problem))));
         let offer = choose(&offers, request.setup, &mut remarks).map_err(|why| cause.unwrap_or(why));
         let source = offer.and_then(|offer| match offer {
             Offer::Servers(servers) => build(servers, host, &mut remarks),
@@ -203,12 +202,12 @@ impl Setup {
     /// Returns the gaps that a scenario or a saved cluster has from an earlier import.
     fn recorded_gaps(&self) -> Gaps {
         let may_have_gaps = match &self.source {
-            Source::Scenario(text) => parse(text).is_ok_and(|it| gaps::may_be_in(&it.0.to_text())),
-            Source::SavedCluster(text) => gaps::may_be_in(text),
+            Source::Scenario(text) => parse(text).is_ok_and(|it| Gaps::may_be_in(&it.0.to_text())),
+            Source::SavedCluster(text) => Gaps::may_be_in(text),
             Source::Servers { .. } | Source::SixNodes => false,
         };
         // The task reports why there is no world.
-        may_have_gaps.then(|| self.world().ok()).flatten().as_ref().map(Gaps::of).unwrap_or_default()
+        may_have_gaps.then(|| self.world().ok()).flatten().as_ref().map(World::gaps).unwrap_or_default()
     }
 
     /// Returns why a Sentinel rejects its file. The import removes the lines that other servers reject.

@@ -17,6 +17,8 @@ pub mod conns;
 pub mod cost;
 pub mod event;
 pub mod exec;
+#[doc(hidden)]
+pub mod gap;
 pub mod host;
 mod lua;
 pub mod node;

@@ -3,7 +3,8 @@
 use super::words::count;
 use super::{Commands, Finding, Level, LineState, Report, Topic, Verdict};
 use vitrine_collections::OrderBy;
-use vitrine_files::gaps::Gaps;
+use vitrine_core::sim::model::{Gap, Gaps};
+use vitrine_files::gaps::Doubt;
 
 /// Returns how many state-changing commands ran, as a sentence.
 fn describe_commands(Commands { ran, total }: Commands) -> String {
@@ -60,12 +61,12 @@ fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (Verdi
 /// Adds the gaps of the setup that the runbook ran on.
 pub fn qualify(report: &mut Report, gaps: &Gaps) {
     report.remarks.extend(gaps.remarks());
-    if let Some(doubt) = gaps.doubt(report.verdict) {
+    if let Some(doubt) = Doubt::of(gaps, report.verdict) {
         (report.ok, report.verdict) = (false, Verdict::Incomplete);
         report.headline = format!("The check is incomplete. {}", doubt.text());
     }
     report.complete &= gaps.open.is_empty();
-    let of_gap = |gap: &String| finding(0, Level::Unchecked, Topic::Setup, gap.clone(), "");
+    let of_gap = |gap: &Gap| finding(0, Level::Unchecked, Topic::Setup, gap.to_string(), "");
     report.findings.extend(gaps.open.iter().map(of_gap));
     sort_findings(report);
 }

@@ -7,8 +7,7 @@ use crate::engine::Engine;
 use crate::memory::Memory;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::World;
-use vitrine_core::sim::model::Op;
-use vitrine_files::gaps::Gaps;
+use vitrine_core::sim::model::{Gap, Gaps, Op};
 use vitrine_files::incoming::{
     Brought, Build, Change, Choice, Fit, Found, Incoming, KeySet, Kind, Layout, Note, Obstacle, Offer,
     OtherDatabases, PageFile, Problem, Ready, Report, Survey, recognise,
@@ -84,7 +83,7 @@ impl FileImport {
         let needed = incoming.unused(&offers).filter(|found| found.is_needed(&Found::SETUP_ENDINGS));
         let open =
             needed.map(|found| format!("Not used: {found}")).chain(problems.iter().map(ToString::to_string));
-        let unused = Gaps { open: open.collect(), ..Gaps::default() };
+        let unused = open.map(Gap::omitted).collect();
         let state = FilesState {
             files: files_seen(&incoming, &offers),
             offers: offers.iter().map(offer_seen).collect(),

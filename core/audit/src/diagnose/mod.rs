@@ -86,8 +86,7 @@ pub async fn judge(trial: &Trial<'_>, options: &Options) -> Measurement {
         connections::blame(&mut symptoms, full);
     }
     let harm = symptoms.iter().fold(Harm { lost, ..Harm::default() }, |all, symptom| all.worst(symptom.harm));
-    let known = trial.world().manifest().map_or(0, |manifest| manifest.gaps.len());
-    let gaps = trial.world().pod_gaps().skip(known).cloned().collect();
+    let gaps = crate::pods::runtime_gaps(trial.world());
     Measurement { harm, symptoms, start_us: trial.baseline.start_us, gaps, ..Measurement::default() }
 }
 

@@ -5,7 +5,7 @@ use super::blockage::has_spare_replica;
 use crate::cause::Cause;
 use crate::measurement::{Harm, Symptom};
 use crate::pods::health::stale_address;
-use crate::pods::watch::{DELETED, Deletion, SIGTERM_IGNORED};
+use crate::pods::watch::{Deletion, is_deletion, is_ignored_sigterm};
 use crate::pods::{can_fail_over, container_of, data_volume, event_proof, nodes_beside};
 use crate::trial::Trial;
 use crate::{Failure, Level, SECOND_US};
@@ -163,7 +163,7 @@ fn early_readiness(trial: &Trial) -> Option<Reason> {
         world.name_of_host(early),
         world.name_of_host(deleted)
     );
-    Some((Cause::EarlyReadiness, why, event_proof(world, deleted, DELETED)))
+    Some((Cause::EarlyReadiness, why, event_proof(world, deleted, is_deletion)))
 }
 
 fn ignored_sigterm(trial: &Trial) -> Option<Reason> {
@@ -174,7 +174,7 @@ fn ignored_sigterm(trial: &Trial) -> Option<Reason> {
         trial.world().name_of_host(node),
         time(grace_us(trial, node))
     );
-    Some((Cause::SigtermIgnored, why, event_proof(trial.world(), node, SIGTERM_IGNORED)))
+    Some((Cause::SigtermIgnored, why, event_proof(trial.world(), node, is_ignored_sigterm)))
 }
 
 /// Reports a drain that has evicted a master together with all its replicas, or half of the voters.
@@ -197,7 +197,7 @@ fn no_budget(trial: &Trial) -> Option<Reason> {
         "No PodDisruptionBudget keeps the drain from evicting {} at the same time.",
         names(&together.iter().map(|&node| world.name_of_host(node)).collect::<Vec<_>>())
     );
-    Some((Cause::NoBudget, why, event_proof(trial.world(), together[1], DELETED)))
+    Some((Cause::NoBudget, why, event_proof(trial.world(), together[1], is_deletion)))
 }
 
 fn was_master(deletion: &Deletion) -> bool {
@@ -250,6 +250,6 @@ fn planned_outage(trial: &Trial, outage: &Symptom) -> Option<Reason> {
     };
     let why =
         format!("{} is still the master when it stops, because {reason}.", world.name_of_host(deletion.node));
-    let proof = event_proof(world, deletion.node, DELETED);
+    let proof = event_proof(world, deletion.node, is_deletion);
     (outage.harm.outage_us > STALL_US_MAX).then_some((Cause::NoHandover, why, proof))
 }

@@ -8,7 +8,7 @@ use crate::trial::{TICK_US, Trial};
 use crate::{Failure, SECOND_US};
 use vitrine_core::sim::Target;
 use vitrine_core::sim::kubernetes::{Kind, PodStatus, ShellResult, UNSUPPORTED};
-use vitrine_core::sim::model::Op;
+use vitrine_core::sim::model::{Observation, Op, PodChange};
 use vitrine_data::numbers::{names, time};
 use vitrine_kubernetes::manifest::Update;
 use vitrine_lab::health::pods::unready;
@@ -142,10 +142,12 @@ impl Trial<'_> {
         let world = self.world();
         let homeless = |&node: &u32| Some((node, world.pod_of(node).filter(|pod| pod.machine.is_none())?));
         let (node, pod) = self.case.nodes.iter().find_map(homeless)?;
-        let event =
-            world.pod_events().rfind(|it| it.pod == pod.name).filter(|it| it.reason == "FailedScheduling")?;
+        let is_unschedulable =
+            |it: &Observation| matches!(it, Observation::Pod(PodChange::Unschedulable { .. }));
+        let (event, _) =
+            world.pod_observations().rfind(|it| it.0.pod == pod.name).filter(|it| is_unschedulable(&it.1))?;
         let why = format!("{} stays Pending until its machine is uncordoned: “{}”.", pod.name, event.text);
-        let proof = event_proof(world, node, "nodes are available").into_iter().collect();
+        let proof = event_proof(world, node, is_unschedulable).into_iter().collect();
         Some(Symptom { proof, ..Symptom::new(Cause::PodPending, why, self.now_us()) })
     }
 

@@ -10,6 +10,7 @@ pub mod watch;
 use vitrine_core::config::text::split_args;
 use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::LOG_PREFIX;
+use vitrine_core::sim::model::{Gap, GapKind, Observation};
 use vitrine_core::sim::scenario::show_name;
 use vitrine_kubernetes::manifest::{Container, Source, Workload};
 use vitrine_lab::layout::Layout;
@@ -57,9 +58,14 @@ pub fn can_fail_over(layout: &Layout, node: u32) -> bool {
 
 /// Returns a condition for `expect` that Kubernetes has logged something about a node. Returns `None` if a long run, such
 /// as a rollout at a declared size, has pushed that line out of the log.
-pub fn event_proof(world: &World, node: u32, text: &str) -> Option<String> {
+pub fn event_proof(world: &World, node: u32, is_it: fn(&Observation) -> bool) -> Option<String> {
     let name = world.name_of_host(node);
-    let is_logged =
-        world.log_after(name, 0).any(|it| it.text.starts_with(LOG_PREFIX) && it.text.contains(text));
-    is_logged.then(|| format!("log {} \"{LOG_PREFIX}*{text}*\"", show_name(name)))
+    let mut observed = world.log_after(name, 0).filter_map(|line| world.observation(node, line));
+    let text = observed.find(|what| is_it(what))?.key_phrase()?;
+    Some(format!("log {} \"{LOG_PREFIX}*{text}*\"", show_name(name)))
+}
+
+/// Returns what the pods have done that is not simulated.
+pub fn runtime_gaps(world: &World) -> Vec<Gap> {
+    world.pod_gaps().filter(|gap| gap.kind == GapKind::Runtime).cloned().collect()
 }

@@ -1,13 +1,11 @@
 //! Records how pods end during a run. Their successors have replaced that evidence by the time the run is judged.
 
 use vitrine_core::sim::World;
-use vitrine_core::sim::kubernetes::LOG_PREFIX;
+use vitrine_core::sim::model::ContainerEvent::{PreStopFailed, PreStopTimedOut, SigtermNotForwarded};
+use vitrine_core::sim::model::{Observation, PodChange};
+use vitrine_core::sim::process::LogLine;
 use vitrine_lab::health::pods::is_in_service;
 
-/// Parts of the kubelet's events.
-pub const DELETED: &str = "The pod is being deleted";
-pub const SIGTERM_IGNORED: &str = "does not pass SIGTERM on";
-pub const GRACE_OVER: &str = "The grace period is over";
 /// What a master logs when a replica needs a full sync.
 const PSYNC_REFUSED: &str = "Partial resynchronization not accepted";
 
@@ -52,31 +50,34 @@ pub struct Watch {
     last_masters: Vec<u32>,
 }
 
-/// Returns the output of a liveness or startup probe whose failure makes the kubelet stop the container.
-pub fn fatal_probe(line: &str) -> Option<&str> {
-    let event =
-        line.strip_prefix(LOG_PREFIX).filter(|it| it.starts_with("Liveness") || it.starts_with("Startup"))?;
-    let (counts, output) = event.split_once(" failed (")?.1.split_once("):")?;
-    counts.split_once(" of ").filter(|(count, limit)| count == limit).map(|_| output.trim())
+pub fn is_deletion(what: &Observation) -> bool {
+    *what == Observation::Pod(PodChange::Deleting)
+}
+
+pub fn is_ignored_sigterm(what: &Observation) -> bool {
+    matches!(what, Observation::Container { event: SigtermNotForwarded, .. })
 }
 
 impl Watch {
     /// Takes in a new line of a node's log.
-    pub fn read(&mut self, world: &World, node: u32, at_us: u64, line: &str) {
-        let Some(event) = line.strip_prefix(LOG_PREFIX) else {
-            let events = match line {
-                _ if line.contains(" MODE enabled") => &mut self.promotions,
-                _ if line.starts_with("REPLICAOF ") => &mut self.redirections,
-                _ if line.starts_with(PSYNC_REFUSED) => &mut self.refusals,
+    pub fn read(&mut self, world: &World, node: u32, line: &LogLine) {
+        let at_us = line.at_us;
+        let Some(what) = world.observation(node, line) else {
+            let events = match &line.text {
+                text if text.contains(" MODE enabled") => &mut self.promotions,
+                text if text.starts_with("REPLICAOF ") => &mut self.redirections,
+                text if text.starts_with(PSYNC_REFUSED) => &mut self.refusals,
                 _ => return,
             };
             return events.push((node, at_us));
         };
-        if [DELETED, "Successfully assigned", "The pod is ready"].iter().any(|start| event.starts_with(start))
-        {
+        if matches!(
+            what,
+            Observation::Pod(PodChange::Deleting | PodChange::Scheduled { .. } | PodChange::Ready)
+        ) {
             self.progress_us = at_us;
         }
-        if event == DELETED {
+        if is_deletion(what) {
             let is_early = |&other: &u32| {
                 let is_ready = || world.pod_of(other).is_some_and(|pod| is_in_service(&pod));
                 !self.nodes[other as usize].has_synced && !is_synced(world, other) && is_ready()
@@ -86,9 +87,9 @@ impl Watch {
         } else if let Some(open) =
             self.deletions.iter_mut().rfind(|it| it.node == node && it.masters.is_none())
         {
-            open.ignored_sigterm |= event.contains(SIGTERM_IGNORED);
-            if event.contains("preStop") && !event.ends_with("has finished") {
-                open.hook_failure = Some(event.to_owned());
+            open.ignored_sigterm |= is_ignored_sigterm(what);
+            if let Observation::Container { event: PreStopFailed | PreStopTimedOut, .. } = what {
+                open.hook_failure = Some(what.to_string());
             }
         }
     }

@@ -9,7 +9,7 @@ use serde_json::json;
 use std::cell::Cell;
 use std::rc::Rc;
 use vitrine_core::sim::app::{Runner, Turn};
-use vitrine_core::sim::model::Op;
+use vitrine_core::sim::model::{Gap, Op};
 use vitrine_core::sim::scenario::{Command, Condition, Player, Remark, Scenario, text_from_link};
 use vitrine_core::version::Version;
 use vitrine_data::Verdict;
@@ -50,7 +50,7 @@ pub fn tasks(request: &Request, host: &dyn Host, operand: &String) -> Vec<Task> 
         ));
     }
     let mut remarks = collected.remarks;
-    remarks.gaps.open.extend(problems.iter().map(|problem| reworded(problem)));
+    remarks.gaps.open.extend(problems.iter().map(|problem| Gap::omitted(reworded(problem))));
     if tasks.is_empty() {
         tasks.push(Task::new(name, Work::Invalid(NO_SCENARIO.into())));
     } else if !remarks.gaps.open.is_empty() {

@@ -76,7 +76,7 @@ fn json(results: &[Checked], verdict: Verdict) -> String {
             "headline": result.headline,
             "version": Some(&result.version).filter(|version| !version.is_empty()),
             "notes": result.remarks.notes,
-            "problems": result.remarks.gaps.open,
+            "problems": result.remarks.gaps.texts(),
             "report": result.report,
         })
     };
@@ -103,7 +103,7 @@ fn markdown(result: &Checked) -> String {
     let mut out =
         format!("**{verdict}** {}: {}\n\n{}", plain(&result.name), plain(&result.summary()), result.markdown);
     for (title, items) in
-        [("Problems with the files", &remarks.gaps.open), ("Notes on the files", &remarks.notes)]
+        [("Problems with the files", &remarks.gaps.texts()), ("Notes on the files", &remarks.notes)]
     {
         if !items.is_empty() {
             out = format!("{}\n\n## {title}\n\n", out.trim_end());

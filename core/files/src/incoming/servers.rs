@@ -11,13 +11,13 @@ use super::protected_mode::Preset;
 use super::recognise::{Incoming, Kind};
 use super::sentinels::{self, Source, machines};
 use super::{backup, compose, fixed_addresses, version, words};
-use crate::gaps::Gaps;
 use std::fmt;
 use std::net::Ipv4Addr;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::sim::form::{Formation, Shard};
+use vitrine_core::sim::model::{Gap, GapKind, Gaps};
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::{NAME_LEN_MAX, NODES_MAX, NodeSetup, Setup};
 
@@ -201,10 +201,11 @@ impl Servers {
     /// Returns why no check of these servers may pass: what is missing, assumed or rejected.
     pub fn gaps(&self) -> Gaps {
         let rejected = self.notes.iter().filter(|note| matches!(note, Note::Rejected { .. }));
-        let rejected: Vec<String> = rejected.map(Note::to_string).collect();
+        let rejected = rejected.map(|note| Gap::new(GapKind::Rejected, note.to_string()));
         let missing = self.missing.iter().map(ToString::to_string).chain(version::sync_gap(&self.nodes));
-        let open = missing.chain(self.assumptions.iter().chain(&rejected).cloned()).collect();
-        Gaps { open, rejected, accepted: Vec::new(), has_guessed_settings: self.has_guessed_settings }
+        let open =
+            missing.chain(self.assumptions.iter().cloned()).map(Gap::omitted).chain(rejected).collect();
+        Gaps { open, accepted: Vec::new(), has_guessed_settings: self.has_guessed_settings }
     }
 
     /// Whether a note is also one of the [`Servers::gaps`].

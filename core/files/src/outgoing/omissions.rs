@@ -1,10 +1,11 @@
 //! What a simulated setup has and its exported servers lack. Opening an export must not turn a doubt into a pass.
 
 use super::server::Server;
-use crate::gaps::{ACCEPT, Gaps};
+use crate::gaps::ACCEPT;
 use crate::labels::Label;
 use crate::release::Release;
 use vitrine_core::sim::World;
+use vitrine_core::sim::model::{Gap, GapKind};
 use vitrine_data::numbers::names;
 
 /// Records a world's gaps in the first server's configuration. Returns a remark for each omission.
@@ -14,10 +15,10 @@ pub fn record(world: &World, servers: &mut [Server]) -> Vec<String> {
         let own = nodes.iter().filter(|it| fits(it.0)).map(|it| world.name_of_host(it.0));
         Some(own.collect::<Vec<_>>()).filter(|all| !all.is_empty()).map(|all| names(&all))
     };
-    let (mut gaps, mut remarks) = (Gaps::of(world), Vec::new());
+    let (mut gaps, mut remarks) = (world.gaps(), Vec::new());
     let is_accepted = !gaps.accepted.is_empty() && gaps.open.is_empty();
     // The export has no rejected lines, so its servers do start.
-    gaps.rejected.clear();
+    gaps.open.iter_mut().for_each(|gap| gap.kind = GapKind::Omitted);
     gaps.open.append(&mut gaps.accepted);
     if !gaps.open.is_empty() {
         remarks.push("The simulated setup has gaps. The first server's configuration lists them.".to_owned());
@@ -25,7 +26,7 @@ pub fn record(world: &World, servers: &mut [Server]) -> Vec<String> {
     let returning = named(&|node| !world.startup_marks(node).is_empty()).map(|nodes| {
         format!("The containers of {nodes} restore settings at every start. The exported servers do not.")
     });
-    gaps.open.extend(returning.clone());
+    gaps.open.extend(returning.iter().map(Gap::omitted));
     if let Some(first) = servers.first_mut() {
         gaps.write(&mut first.conf);
         first.conf.extend((is_accepted && returning.is_none()).then(|| format!("{ACCEPT}\n")));

@@ -2,6 +2,7 @@
 
 use vitrine_core::config::lookup;
 use vitrine_core::config::text::split_args;
+use vitrine_core::sim::model::Gaps;
 
 /// Lines about the machine, which is another one now.
 const MACHINE: [&str; 26] = [
@@ -49,9 +50,7 @@ pub struct Changes {
 /// The text with these changes. Lines that need files which are not there (certificates, modules) become comments.
 pub fn changed(text: &str, changes: &Changes) -> String {
     let mut out: String = changes.first.iter().map(|line| format!("{line}\n")).collect();
-    for line in
-        text.lines().filter(|line| !crate::gaps::is_marked(line) && !crate::labels::is_of_compose(line))
-    {
+    for line in text.lines().filter(|line| !Gaps::is_marked(line) && !crate::labels::is_of_compose(line)) {
         let name = name_of(line);
         let name = name.as_str();
         if MACHINE.contains(&name)

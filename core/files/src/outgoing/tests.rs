@@ -3,6 +3,7 @@
 use super::{Place, RealServers, real_servers};
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
+use vitrine_core::sim::model::Gaps;
 use vitrine_core::sim::{Scenario, World};
 
 /// The present, where the servers go on: long after the simulation's.
@@ -148,10 +149,10 @@ fn an_export_keeps_the_gaps_and_names_what_it_lacks() {
         "nodes one two\nconf two add \"{marks}\"\nsize one 5GB\nhost two limit 8GB\nrun for 1s\n"
     ));
     let files = unpacked(&real_servers(&world, &Place::default(), WALL_US).unwrap());
-    let mut gaps = crate::gaps::Gaps::default();
+    let mut gaps = Gaps::default();
     gaps.add_files([text(&files, "one/redis.conf").as_str()].into_iter());
-    assert!(gaps.open[0] == "Line 3." && gaps.open[1].contains("two restore settings"), "{gaps:?}");
-    assert!(gaps.rejected.is_empty() && text(&files, "README.md").contains("has gaps"));
+    assert!(gaps.texts()[0] == "Line 3." && gaps.texts()[1].contains("two restore settings"), "{gaps:?}");
+    assert!(gaps.rejected().is_none() && text(&files, "README.md").contains("has gaps"));
     assert!(text(&files, "one/redis.conf").contains("# vitrine-size: 5GB"));
     assert!(["size of one", "settings of two"].iter().all(|it| text(&files, "README.md").contains(it)));
 }
@@ -175,9 +176,9 @@ fn gaps_and_releases_survive_changes_of_the_file_an_export_and_an_import() {
             let offers =
                 recognise(own.map(|(path, file)| Brought::new(path, file.0.clone())).collect()).offers().0;
             let Some(Offer::Servers(servers)) = offers.first() else { panic!("no servers") };
-            let mut gaps = crate::gaps::Gaps::default();
+            let mut gaps = Gaps::default();
             gaps.add_files(servers.nodes.iter().map(|node| node.conf.as_str()));
-            assert_eq!(gaps.open, ["A file is missing."], "{change}, {with_compose}");
+            assert_eq!(gaps.texts(), ["A file is missing."], "{change}, {with_compose}");
         }
     }
 }

@@ -7,6 +7,7 @@ use super::{Cx, Outcome, Stop, error, time, unsupported, validate};
 use crate::manifest::fields::{items, kind, name, text};
 use crate::manifest::{Manifest, Value, read_objects, read_yaml};
 use serde_json::json;
+use vitrine_node::gap::Gap;
 
 const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
 /// Marks an object whose `spec` has fields that were never applied. A real `apply` keeps those, and this one cannot tell them apart.
@@ -25,7 +26,9 @@ const NAME_A_WORKLOAD: &str = "name a StatefulSet or a Deployment";
 
 /// Hands the objects to the cluster. The workload that is `needed` must still be simulated.
 pub fn replace_all(cx: &mut Cx, objects: Vec<Value>, needed: Option<&str>) -> Outcome {
-    let refused = |why: String| Stop::Unsupported(format!("kubectl: this change is not simulated: {why}"));
+    let refused = |why: String| {
+        Stop::Unsupported(Gap::omitted(format!("kubectl: this change is not simulated: {why}")))
+    };
     let manifest = Manifest::of(objects).map_err(refused)?;
     if let Some(name) = needed.filter(|name| manifest.workload(name).is_none()) {
         return Err(unsupported(

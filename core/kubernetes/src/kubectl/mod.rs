@@ -26,6 +26,7 @@ use crate::status::{MachineStatus, PodEvent, PodStatus, ServiceStatus, WorkloadS
 use args::Args;
 use commands::{Found, Verb};
 use select::Namespace;
+use vitrine_node::gap::Gap;
 
 /// The version that the client and the machines report.
 const VERSION: &str = "v1.34.0";
@@ -104,7 +105,7 @@ pub enum Next {
     /// The caller runs this command. kubectl exits with its status.
     Exec(Exec),
     /// The real kubectl would do something that is not simulated. The text says what, and what to write instead.
-    Unsupported(String),
+    Unsupported(Gap),
 }
 
 /// The result of a poll.
@@ -160,7 +161,7 @@ pub fn resolve_exec(args: &[String], manifest: &Manifest, pods: &[PodStatus]) ->
 enum Stop {
     /// The real kubectl prints this line and exits with 1.
     Error(String),
-    Unsupported(String),
+    Unsupported(Gap),
 }
 
 type Outcome<T = ()> = Result<T, Stop>;
@@ -170,7 +171,11 @@ fn error(text: impl AsRef<str>) -> Stop {
 }
 
 fn unsupported(what: impl AsRef<str>, remedy: &str) -> Stop {
-    Stop::Unsupported(["kubectl: ", what.as_ref(), " is not simulated; ", remedy].concat())
+    Stop::Unsupported(gap(what.as_ref(), remedy))
+}
+
+fn gap(what: &str, remedy: &str) -> Gap {
+    Gap::omitted(["kubectl: ", what, " is not simulated; ", remedy].concat())
 }
 
 #[derive(Clone, Debug, Default)]
@@ -205,7 +210,7 @@ impl Streams {
     fn into_step(mut self, next: Outcome<Next>) -> Step {
         let next = match next {
             Ok(next) => next,
-            Err(Stop::Unsupported(text)) => Next::Unsupported(text),
+            Err(Stop::Unsupported(gap)) => Next::Unsupported(gap),
             Err(Stop::Error(line)) => {
                 self.warn(line);
                 Next::Exit(1)

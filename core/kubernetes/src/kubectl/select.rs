@@ -6,6 +6,7 @@ use super::objects::{self, Object};
 use super::{Api, Cx, Outcome, Stop, error, unsupported};
 use crate::manifest::fields::{labels, text};
 use crate::manifest::{Manifest, Requirement, Selector, Value};
+use vitrine_node::gap::{Gap, GapKind};
 
 /// A resource type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +51,8 @@ impl Type {
         });
         found.map(|it| it.0).ok_or_else(|| {
             let known = TYPES.map(|it| it.0.plural()).join(", ");
-            unsupported(format!("the resource type `{word}`"), &format!("use one of {known}"))
+            let gap = super::gap(&format!("the resource type `{word}`"), &format!("use one of {known}"));
+            Stop::Unsupported(Gap { kind: GapKind::ResourceType, subject: Some(word.clone()), ..gap })
         })
     }
 

@@ -4,6 +4,7 @@ use super::fields::{amount, items, kind, name, text};
 use super::{Container, Handler, Manifest, Mount, Role, Source, Template, Value, Workload, schema, tags};
 use crate::image::{Family, Image};
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_node::gap::{Gap, GapKind};
 
 /// Returns the fields of a workload that change how its pods behave, and are not simulated.
 fn ignored_fields(object: &Value) -> impl Iterator<Item = &'static str> {
@@ -80,6 +81,11 @@ fn mistakes(object: &Value, template: &Template) -> impl Iterator<Item = &'stati
     mistakes.into_iter().filter(|mistake| mistake.1).map(|mistake| mistake.0)
 }
 
+/// Without its ConfigMap, a script may start another server than the real one.
+fn gap_without(kind: &str, text: String) -> Gap {
+    Gap::new(if kind == "ConfigMap" { GapKind::Guessed } else { GapKind::Omitted }, text)
+}
+
 fn needs(missing: &str) -> String {
     format!("needs {missing}, which is missing. Add it to the manifest.")
 }
@@ -92,9 +98,9 @@ impl Manifest {
         container: &Container,
         variables: &[(String, String)],
     ) -> Vec<String> {
-        let missing = self.missing_data(template, container).into_iter().map(|it| {
-            let end = needs(&it);
-            self.gaps.iter().find(|gap| gap.ends_with(&end)).cloned().unwrap_or(format!("A pod {end}"))
+        let missing = self.missing_data(template, container).into_iter().map(|(_, it)| {
+            let known = self.gaps.iter().find(|gap| gap.subject.as_ref() == Some(&it));
+            known.map_or_else(|| format!("A pod {}", needs(&it)), |gap| gap.text.clone())
         });
         missing.chain(container.mounts.iter().filter_map(|mount| mount.refusal(variables))).collect()
     }
@@ -103,40 +109,45 @@ impl Manifest {
     pub(super) fn note_rejection(&mut self, object: &Value) {
         let (kind, name) = (kind(object), name(object));
         let errors = schema::errors(object).into_iter().take(3);
-        self.gaps.extend(
-            errors.map(|it| format!("Kubernetes rejects the {kind} `{name}`: `{}`: {}.", it.path, it.why)),
-        );
+        self.gaps.extend(errors.map(|it| {
+            gap_without(kind, format!("Kubernetes rejects the {kind} `{name}`: `{}`: {}.", it.path, it.why))
+        }));
     }
 
     pub(super) fn note_gaps(&mut self, what: &str, object: &Value, template: &Template) {
         let mut gaps = Vec::from_iter(
             mistakes(object, template)
-                .map(|it| format!("The {what} {it}, so its real pods would not start.")),
+                .map(|it| Gap::omitted(format!("The {what} {it}, so its real pods would not start."))),
         );
         gaps.extend(
-            ignored_fields(object).map(|field| format!("The {what} has `{field}`, which is not simulated.")),
+            ignored_fields(object)
+                .map(|field| Gap::omitted(format!("The {what} has `{field}`, which is not simulated."))),
         );
         let strategy = &object["spec"]["strategy"];
         let surges = kind(object) == "Deployment"
             && strategy["type"] != "Recreate"
             && amount(&strategy["rollingUpdate"]["maxSurge"], 1, true) != Some(0);
         if surges && template.volumes.iter().any(|it| matches!(it.source, Source::Claim(_))) {
-            gaps.push(format!("In a rollout, the {what} starts its new pod while the old one has the claim. That is not simulated. Use `strategy: {{type: Recreate}}`."));
+            gaps.push(Gap::omitted(format!("In a rollout, the {what} starts its new pod while the old one has the claim. That is not simulated. Use `strategy: {{type: Recreate}}`.")));
         }
         for container in template.init_containers.iter().chain(&template.containers) {
             let whose = format!("The container `{}` of the {what}", container.name);
-            let missing = self.missing_data(template, container).into_iter();
-            gaps.extend(missing.map(|it| format!("The {what} {}", needs(&it))));
+            for (kind, it) in self.missing_data(template, container) {
+                let gap = gap_without(kind, format!("The {what} {}", needs(&it)));
+                gaps.push(Gap { subject: Some(it), ..gap });
+            }
             if tags::is_unpublished(&container.image) {
-                gaps.push(format!(
+                gaps.push(Gap::omitted(format!(
                     "{whose} has the image `{}`, whose tag is not published. Use a tag such as `7.4.1`.",
                     container.image
-                ));
+                )));
             }
             if container.role == Role::Passive {
-                let is_harmless = Image::of(&container.image).name.contains("exporter");
-                let list = if is_harmless { &mut self.assumptions } else { &mut gaps };
-                list.push(format!("{whose} is not simulated. It counts as ready."));
+                let text = format!("{whose} is not simulated. It counts as ready.");
+                match Image::of(&container.image).name.contains("exporter") {
+                    true => self.assumptions.push(text),
+                    false => gaps.push(Gap::omitted(text)),
+                }
                 continue;
             }
             let probes = container.probes.iter().flatten().map(|probe| &probe.handler);
@@ -145,12 +156,15 @@ impl Manifest {
                 .chain(&container.pre_stop)
                 .any(|it| *it == Handler::Request)
             {
-                gaps.push(format!("{whose} has an HTTP or gRPC probe or hook. It always succeeds here."));
+                gaps.push(Gap::omitted(format!(
+                    "{whose} has an HTTP or gRPC probe or hook. It always succeeds here."
+                )));
             }
             let is_custom = matches!(Image::of(&container.image).family(), Family::Custom | Family::Other);
             if container.is_node() && is_custom && container.command.is_empty() {
-                gaps.push(format!(
-                    "{whose} has an unknown image. Its entry point is simulated as that of `redis`."
+                gaps.push(Gap::new(
+                    GapKind::Guessed,
+                    format!("{whose} has an unknown image. Its entry point is simulated as that of `redis`."),
                 ));
             }
         }
@@ -169,14 +183,16 @@ impl Manifest {
             .flat_map(|it| it.template.volumes.iter().filter_map(|own| it.template.volume(&own.name)));
         let needed: OrdSet<&str> = volumes.filter_map(|it| it.claim.as_deref()).collect();
         self.gaps.extend(needed.difference(&claims).map(|it| {
-            format!("A pod needs the PersistentVolumeClaim `{it}`, which is missing. Add it to the manifest.")
+            Gap::omitted(format!(
+                "A pod needs the PersistentVolumeClaim `{it}`, which is missing. Add it to the manifest."
+            ))
         }));
         for budget in objects.iter().filter(|it| kind(it) == "PodDisruptionBudget") {
             if text(&budget["apiVersion"]).contains("beta") {
-                self.gaps.push(format!(
+                self.gaps.push(Gap::omitted(format!(
                     "Kubernetes rejects the disruption budget `{}`. Use `policy/v1`.",
                     name(budget)
-                ));
+                )));
             }
         }
         let mut users: OrdMap<&str, u32> = OrdMap::new();
@@ -188,9 +204,9 @@ impl Manifest {
             }
         }
         let shared = users.into_iter().filter(|it| it.1 > 1);
-        self.gaps.extend(
-            shared.map(|it| format!("Several pods share the claim `{}`. Here each has its own.", it.0)),
-        );
+        self.gaps.extend(shared.map(|it| {
+            Gap::omitted(format!("Several pods share the claim `{}`. Here each has its own.", it.0))
+        }));
         let is_selected = |it: &Workload| {
             it.has_nodes() && self.services.iter().any(|service| service.selects(&it.template.labels))
         };
@@ -198,7 +214,7 @@ impl Manifest {
             && self.workloads.iter().any(Workload::has_nodes)
             && !self.workloads.iter().any(is_selected)
         {
-            self.gaps.push("No Service selects a Redis pod, so clients connect to the pods directly. Check the selectors.".into());
+            self.gaps.push(Gap::omitted("No Service selects a Redis pod, so clients connect to the pods directly. Check the selectors."));
         }
     }
 }

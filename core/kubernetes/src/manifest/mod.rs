@@ -23,6 +23,7 @@ pub use yaml::{MANIFEST_LEN_MAX, YAML_VALUES_MAX, read_objects, read_yaml, write
 
 use crate::SECOND_US;
 use std::collections::BTreeMap;
+use vitrine_node::gap::Gap;
 
 use fields::{amount, items, kind, name, number, text};
 use serde::{Deserialize, Serialize};
@@ -162,8 +163,8 @@ pub struct Manifest {
     pub services: Vec<Service>,
     /// The disruption budgets.
     pub budgets: Vec<Budget>,
-    /// What is missing or not simulated, and may change a verdict. Each is a sentence without secrets.
-    pub gaps: Vec<String>,
+    /// What is missing or not simulated, and may change a verdict.
+    pub gaps: Vec<Gap>,
     /// What is left out or simplified, and rarely matters.
     pub assumptions: Vec<String>,
     /// The keys of ConfigMaps and Secrets, by kind and name.
@@ -355,10 +356,12 @@ impl Manifest {
         if self.namespace.is_empty() {
             self.namespace = namespace;
         } else if !namespace.is_empty() && namespace != self.namespace {
-            self.gaps.push(format!("The {what} is in another namespace. Open one namespace at a time."));
+            self.gaps.push(Gap::omitted(format!(
+                "The {what} is in another namespace. Open one namespace at a time."
+            )));
         }
         if kind(object) == "DaemonSet" {
-            self.gaps.push(format!("The {what} is simulated as a Deployment with one pod."));
+            self.gaps.push(Gap::omitted(format!("The {what} is simulated as a Deployment with one pod.")));
         }
         self.note_gaps(&what, object, &workload.template);
         self.note_rejection(object);

@@ -123,8 +123,8 @@ impl Manifest {
         variables
     }
 
-    /// Names the ConfigMaps, Secrets and keys that a container needs, and that the manifest lacks.
-    pub(super) fn missing_data(&self, template: &Template, container: &Container) -> Vec<String> {
+    /// Names the ConfigMaps, Secrets and keys that a container needs, and that the manifest lacks. Each follows the kind of its object.
+    pub(super) fn missing_data(&self, template: &Template, container: &Container) -> Vec<(&str, String)> {
         let volumes =
             container.mounts.iter().filter_map(|mount| match &template.volume(&mount.volume)?.source {
                 super::Source::Objects(sources) => Some(sources),
@@ -138,12 +138,14 @@ impl Manifest {
             let name = name_in(it);
             let Some(data) = self.data(kind, it) else {
                 // An object that only an exporter needs is probably in the cluster. A key that an object lacks is not.
-                missing.extend((container.role != Role::Passive).then(|| format!("the {kind} `{name}`")));
+                missing.extend(
+                    (container.role != Role::Passive).then(|| (kind, format!("the {kind} `{name}`"))),
+                );
                 continue;
             };
             let keys = items(&it["items"]).iter().chain([it]).map(|it| text(&it["key"]));
             let keys = keys.filter(|key| !key.is_empty() && !data.contains_key(key));
-            missing.extend(keys.map(|key| format!("the key `{key}` of the {kind} `{name}`")));
+            missing.extend(keys.map(|key| (kind, format!("the key `{key}` of the {kind} `{name}`"))));
         }
         missing.truncate(MISSING_MAX);
         missing

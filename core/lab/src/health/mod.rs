@@ -279,7 +279,8 @@ fn rejected_order(world: &World, shard: &Shard, node: u32) -> Option<String> {
         let view = world.sentinel_belief(sentinel, Some(&shard.group))?;
         let replica = view.replicas.iter().find(|it| node_at(world, sentinel, &it.address) == Some(node))?;
         // A Sentinel repeats a command that a loading server has rejected.
-        world.order_rejection(sentinel, &view, &replica.address).filter(|why| !why.contains("LOADING"))
+        world.order_error(sentinel, &view, &replica.address).filter(|error| !error.contains("LOADING"))?;
+        world.order_rejection(sentinel, &view, &replica.address)
     })
 }
 

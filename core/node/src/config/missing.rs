@@ -21,8 +21,16 @@ impl Missing {
     pub fn needs_tls(&self) -> bool {
         self.why == TLS
     }
+
+    /// Whether the line loads or configures a module.
+    #[doc(hidden)]
+    pub fn needs_module(&self) -> bool {
+        [MODULE, MODULE_SETTING].contains(&self.why)
+    }
 }
 
+const MODULE: &str = "modules are not supported: its commands and data types would be missing";
+const MODULE_SETTING: &str = "modules are not supported, and this line configures one";
 const TLS: &str = "TLS is not supported: everything would be sent in plain text";
 
 /// Why a line, cut into words with its name in lower case, cannot do what it says.
@@ -32,8 +40,8 @@ pub(super) fn why(args: &[Vec<u8>]) -> Option<&'static str> {
     match name.as_slice() {
         b"tls-port" if value != b"0" => Some(TLS),
         b"tls-replication" | b"tls-cluster" if value.eq_ignore_ascii_case(b"yes") => Some(TLS),
-        b"loadmodule" => Some("modules are not supported: its commands and data types would be missing"),
-        name if name.contains(&b'.') => Some("modules are not supported, and this line configures one"),
+        b"loadmodule" => Some(MODULE),
+        name if name.contains(&b'.') => Some(MODULE_SETTING),
         _ => None,
     }
 }

@@ -14,7 +14,7 @@ const RETURN_US: u64 = 300 * SECOND_US;
 
 /// Returns why no verdict can rest on this world: its pods have done something that is not simulated.
 pub fn gap(world: &World) -> Option<String> {
-    let gap = world.pod_gaps().next()?.trim_end_matches('.');
+    let gap = world.pod_gaps().next()?.text.trim_end_matches('.');
     Some(format!(
         "The repair cannot be judged, because the pods use something that is not simulated: {gap}. \
          If your change caused this, give up and try again from before it."

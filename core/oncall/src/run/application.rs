@@ -4,6 +4,7 @@ use crate::SECOND_US;
 use std::collections::VecDeque;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
+use vitrine_core::sim::workload::STOPPED;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_data::numbers::time;
 use vitrine_lab::health::write_error;
@@ -63,7 +64,7 @@ fn message(world: &World, kind: &str, operation: &OpRecord) -> String {
             "unreachable" => "Could not connect to Redis",
             "closed" => "Connection closed by the server",
             "overload" => "Too many requests are waiting for a connection",
-            "stopped" => "Request dropped at shutdown",
+            STOPPED => "Request dropped at shutdown",
             "TRYAGAIN" => "TRYAGAIN Multiple keys request during rehashing of slot",
             "LOADING" => "LOADING Redis is loading the dataset in memory",
             "CLUSTERDOWN" => "CLUSTERDOWN The cluster is down",

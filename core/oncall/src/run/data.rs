@@ -6,6 +6,7 @@
 use super::Run;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_core::node::scale::declared_keys;
 use vitrine_core::sim::workload::Sizes;
 use vitrine_core::sim::workload::draw::Op;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome, WriteId};
@@ -63,12 +64,6 @@ pub struct Dataset {
     stored: Rc<Vec<Stored>>,
     written: OrdMap<Rc<str>, Written>,
     app_names: OrdSet<Rc<str>>,
-}
-
-/// Returns the number of keys that a sample key of a declared size stands for (docs/SIZE.md).
-fn declared_keys(name: &[u8]) -> Option<u64> {
-    let rest = std::str::from_utf8(name).ok()?.strip_prefix("vitrine:sample:")?;
-    rest.split(':').find_map(|part| part.strip_suffix("keys")?.parse().ok())
 }
 
 fn is_cache(name: &[u8], rules: &Rules) -> bool {

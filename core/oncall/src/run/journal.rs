@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_core::config::Verbosity;
 use vitrine_core::host::LogLevel;
+use vitrine_core::node::scale::SAMPLE_NOTICE;
 use vitrine_core::sim::World;
 use vitrine_core::sim::process::LogLine;
 use vitrine_protocol::on_call::{Event, Source};
@@ -83,7 +84,7 @@ impl Journal {
             let is_debug = world.node_at(node).is_some_and(|it| it.config().loglevel == Verbosity::Debug);
             // A real server logs neither the simulator's remark nor, by default, debug lines.
             let is_real = |line: &&LogLine| {
-                !line.text.starts_with("Declared size:") && (is_debug || line.level != LogLevel::Debug)
+                !line.text.starts_with(SAMPLE_NOTICE) && (is_debug || line.level != LogLevel::Debug)
             };
             world.log_after(&entry.name, log.seen).filter(is_real).for_each(|line| log.push(line));
             let before = self.states[node as usize].clone();

@@ -1,6 +1,7 @@
 //! The usual causes of error replies and of lost writes.
 
 use vitrine_core::sim::ledger::CauseKind;
+use vitrine_core::sim::terminal::NO_ANSWER;
 
 /// Pairs of an error substring and the advice for it.
 const ADVICE: &[(&str, &str)] = &[
@@ -73,7 +74,7 @@ const ADVICE: &[(&str, &str)] = &[
         "Could not connect",
         "The node is not running at this point. Query it before you stop it, or wait until `PING` succeeds after it starts.",
     ),
-    ("No answer", "The node is paused, busy or unreachable at this point."),
+    (NO_ANSWER, "The node is paused, busy or unreachable at this point."),
 ];
 
 /// Returns the advice for an error reply; empty if there is none.
@@ -114,7 +115,7 @@ pub fn all() -> impl Iterator<Item = &'static str> {
 pub fn is_transient(error: &str) -> bool {
     let parts = [
         "Could not connect",
-        "No answer",
+        NO_ANSWER,
         "closed the connection",
         "reset by peer",
         "LOADING",

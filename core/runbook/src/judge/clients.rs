@@ -6,7 +6,8 @@ use crate::rehearsal::Rehearsal;
 use crate::words::{count, time};
 use crate::{LONG_WAIT_US, Level, SECOND_US, Topic};
 use vitrine_collections::OrdMap;
-use vitrine_core::sim::ledger::CauseKind;
+use vitrine_core::sim::ledger::{CauseKind, OTHER_CONF};
+use vitrine_core::sim::workload::STOPPED;
 use vitrine_core::sim::workload::history::Outcome;
 use vitrine_lab::outage::Outage;
 
@@ -30,7 +31,7 @@ impl Rehearsal {
             }
             let wait_us = operation.completed_us - operation.invoked_us;
             let error = match operation.outcome {
-                Outcome::Error(kind) | Outcome::Unknown(kind) if &*kind != "stopped" => Some(kind),
+                Outcome::Error(kind) | Outcome::Unknown(kind) if &*kind != STOPPED => Some(kind),
                 _ => None,
             };
             self.judge.recovery.count(operation.completed_us, error.is_none());
@@ -165,7 +166,7 @@ impl Rehearsal {
         for ((line, kind, is_restore), (lost, why)) in groups {
             self.line_report(line).clients.lost += lost;
             // The ledger sees a change of the version as one of redis.conf, which holds the mark.
-            let why = match why.split_once("a redis.conf that reads other files") {
+            let why = match why.split_once(OTHER_CONF) {
                 Some((start, _)) if self.only_changes_release(line) => {
                     format!("{start}a version that cannot read its files")
                 }

@@ -38,6 +38,7 @@ use super::rehearsal::Rehearsal;
 use super::{Clients, Finding, LONG_WAIT_US, Run, SECOND_US};
 use node_state::NodeState;
 use vitrine_collections::OrdMap;
+use vitrine_core::sim::model::Gap;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::world::World;
 use vitrine_core::version::Version;
@@ -143,7 +144,7 @@ impl Judge {
     pub fn of(world: &World) -> Judge {
         let meters = [(); 2].map(|()| OutageMeter::new(LONG_WAIT_US - 1, SECOND_US));
         let mut judge = Judge { meters, ..Judge::default() };
-        judge.pods.gaps = world.pod_gaps().cloned().collect();
+        judge.pods.gaps = world.pod_gaps().map(Gap::to_string).collect();
         judge
     }
 

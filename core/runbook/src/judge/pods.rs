@@ -6,6 +6,7 @@ use crate::words::clipped;
 use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::kubernetes::{Kind, PodStatus};
+use vitrine_core::sim::model::{Gap, Observation, PodChange};
 use vitrine_core::sim::world::World;
 use vitrine_files::release::Release;
 use vitrine_kubernetes::image::Image;
@@ -132,7 +133,11 @@ impl Rehearsal {
     /// Waits for the pods before the first line, and for the Sentinels to find the youngest one.
     pub async fn wait_for_first_pods(&mut self) -> Run<()> {
         self.wait_for_pods().await?;
-        let youngest_us = self.world.pod_events().rev().find(|it| it.reason == "Ready").map(|it| it.at_us);
+        let youngest_us = self
+            .world
+            .pod_observations()
+            .rfind(|it| it.1 == Observation::Pod(PodChange::Ready))
+            .map(|it| it.0.at_us);
         match youngest_us.filter(|_| self.world.sentinels().next().is_some()) {
             Some(at_us) => self.advance((at_us + DISCOVERY_US).saturating_sub(self.now_us())).await,
             None => Ok(()),
@@ -225,7 +230,7 @@ impl Rehearsal {
             }
         }
         // The findings of the warm-up are discarded, so its gaps wait until it is over.
-        let is_new = |gap: &&String| !self.judge.initial.is_empty() && !self.judge.pods.gaps.contains(*gap);
+        let is_new = |gap: &&Gap| !self.judge.initial.is_empty() && !self.judge.pods.gaps.contains(&gap.text);
         for gap in self.world.pod_gaps().filter(is_new).cloned().collect::<Vec<_>>() {
             let (text, line) = (format!("The pods are not fully simulated: {gap}"), self.last_step().1);
             self.add_finding_at(
@@ -235,7 +240,7 @@ impl Rehearsal {
                 text,
                 "Test this on a real cluster.",
             );
-            self.judge.pods.gaps.insert(gap);
+            self.judge.pods.gaps.insert(gap.text);
         }
     }
 

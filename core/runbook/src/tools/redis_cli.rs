@@ -6,6 +6,7 @@ use super::session::{Reply, Session};
 use crate::shell::{Shell, TIMED_OUT};
 use crate::words::clipped;
 use crate::{Halt, Run};
+use vitrine_core::sim::terminal::NO_ANSWER;
 use vitrine_kubernetes::container::redis_cli::{self, Invocation, Refusal, csv, is_verbatim, raw};
 use vitrine_shell::placeholder_in;
 use vitrine_shell::streams::Reader;
@@ -162,7 +163,7 @@ impl Shell {
 
     /// Fails a redis-cli whose node did not reply. Returns the exit status.
     async fn fail_unreachable(&mut self, invocation: &Invocation, error: &str) -> Run {
-        let is_silent = error.starts_with("No answer");
+        let is_silent = error.starts_with(NO_ANSWER);
         if (is_silent || error.ends_with("timed out")) && self.time_left_us() < u64::MAX {
             self.rehearsal.advance(self.time_left_us()).await?;
             return Err(Halt::Exit(TIMED_OUT));

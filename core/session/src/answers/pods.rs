@@ -2,7 +2,7 @@
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
-use vitrine_files::gaps::Gaps;
+use vitrine_core::sim::model::Gaps;
 use vitrine_protocol::questions::pods::{Event, Pods, Report};
 
 const EVENTS_MAX: usize = 20;
@@ -16,8 +16,8 @@ impl Answerable for Pods {
             is_warning: event.is_warning,
             text: event.text.clone(),
         });
-        let Gaps { open, accepted, .. } = Gaps::of(world);
-        let gaps = [open, accepted].concat();
+        let Gaps { open, accepted, .. } = world.gaps();
+        let gaps = open.into_iter().chain(accepted).map(|gap| gap.text).collect();
         let assumptions = world.pod_assumptions().cloned().collect();
         Ok(Report { now_us: world.now_us(), events: events.collect(), gaps, assumptions })
     }

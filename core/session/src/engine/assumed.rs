@@ -1,9 +1,10 @@
 //! What the import of a world had to assume. An audit judges the world, so its report has to say how far that is
 //! from the user's servers.
 
+use vitrine_core::sim::model::Gaps;
 use vitrine_data::Verdict;
 use vitrine_data::audit::Report;
-use vitrine_files::gaps::Gaps;
+use vitrine_files::gaps::Doubt;
 
 /// The assumptions behind a world; empty if it was not imported.
 #[derive(Default)]
@@ -17,12 +18,13 @@ impl Assumed {
     /// Adds the assumptions to a report.
     pub fn qualify(&self, mut report: Report) -> Report {
         // The audit has added the gaps of pods, some of which the import knows too.
-        report.gaps.retain(|gap| !self.gaps.open.contains(gap));
-        report.gaps.splice(0..0, self.gaps.open.iter().cloned());
+        let open = self.gaps.texts();
+        report.gaps.retain(|gap| !open.contains(gap));
+        report.gaps.splice(0..0, open);
         let remarks = self.gaps.remarks().chain(self.notes.iter().cloned());
         let remarks: Vec<String> = remarks.filter(|remark| !report.remarks.contains(remark)).collect();
         report.remarks.extend(remarks);
-        let Some(doubt) = self.gaps.doubt(report.verdict) else { return report };
+        let Some(doubt) = Doubt::of(&self.gaps, report.verdict) else { return report };
         let headline = format!("Incomplete. {}", doubt.text());
         Report { ok: false, verdict: Verdict::Incomplete, headline, ..report }
     }

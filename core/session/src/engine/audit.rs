@@ -8,7 +8,6 @@ use vitrine_audit::Audit;
 use vitrine_core::sim::scenario::Player;
 use vitrine_core::sim::timeline::BranchId;
 use vitrine_data::audit::{Options, Progress, Report};
-use vitrine_files::gaps::Gaps;
 use vitrine_protocol::audit::AuditRequest;
 use vitrine_protocol::{Answer, FromWorker};
 
@@ -72,7 +71,7 @@ impl Job {
             if let Some(refused) = player.outcome_of_steps().refused {
                 return Some(Err(format!("The link's run stopped at `{}`: {}", refused.line, refused.why)));
             }
-            self.assumed.gaps = Gaps::of(player.world());
+            self.assumed.gaps = player.world().gaps();
             match Audit::new(player.world(), self.options.clone()) {
                 Ok(audit) => self.stage = Stage::Running(Box::new(audit)),
                 Err(why) => return Some(Err(why)),
@@ -179,7 +178,7 @@ impl Engine {
                         continue;
                     }
                 }
-                job.assumed = Assumed { gaps: Gaps::of(self.world()), notes: self.audits.notes.clone() };
+                job.assumed = Assumed { gaps: self.world().gaps(), notes: self.audits.notes.clone() };
                 if let Some(number) = job.number {
                     self.audits.audited = Some((number, self.stamp()));
                 }

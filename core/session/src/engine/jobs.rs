@@ -5,9 +5,9 @@ use super::lesson::trial::{Strategy, Trial};
 use super::pace::EVENTS_PER_BATCH;
 use super::{Engine, begin};
 use crate::code;
+use vitrine_core::sim::model::Gaps;
 use vitrine_core::sim::scenario::Player;
 use vitrine_data::runbook::{self, Progress};
-use vitrine_files::gaps::Gaps;
 use vitrine_protocol::lesson::mistakes;
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::{Answer, FromWorker};
@@ -145,7 +145,7 @@ impl Engine {
     pub(super) fn check_runbook(&mut self, id: u32, text: &str, inputs: runbook::Inputs) {
         match Check::new(self.world(), text, inputs) {
             Ok(check) => {
-                let gaps = Box::new(Gaps::of(self.world()));
+                let gaps = Box::new(self.world().gaps());
                 self.jobs.push_front(Job {
                     id,
                     what: JobKind::Runbook(Box::new(check), Progress::default(), gaps),

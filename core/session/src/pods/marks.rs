@@ -1,6 +1,7 @@
 //! Timeline marks for the events of Kubernetes that change what clients see.
 
 use vitrine_core::sim::kubernetes::PodEvent;
+use vitrine_core::sim::model::{ContainerEvent, Observation, PodChange};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
 
@@ -11,12 +12,17 @@ pub struct PodMarks {
     count: usize,
 }
 
-fn mark(world: &World, event: &PodEvent) -> Option<TapeItem> {
+fn mark(world: &World, (event, what): &(PodEvent, Observation)) -> Option<TapeItem> {
     let pod = &event.pod;
-    let (mark, text) = match event.reason {
-        "Deleting" => (TapeMark::PodDeleted, format!("pod {pod} is being deleted")),
-        "Ready" => (TapeMark::PodReady, format!("pod {pod} is ready")),
-        "BackOff" | "FailedScheduling" => (TapeMark::Unhealthy, format!("pod {pod}: {}", event.text)),
+    let (mark, text) = match what {
+        Observation::Pod(PodChange::Deleting) => {
+            (TapeMark::PodDeleted, format!("pod {pod} is being deleted"))
+        }
+        Observation::Pod(PodChange::Ready) => (TapeMark::PodReady, format!("pod {pod} is ready")),
+        Observation::Container { event: ContainerEvent::BackOff { .. }, .. }
+        | Observation::Pod(PodChange::Unschedulable { .. }) => {
+            (TapeMark::Unhealthy, format!("pod {pod}: {}", event.text))
+        }
         _ => return None,
     };
     // A pod that is deleted without a grace period may be gone already.
@@ -31,11 +37,11 @@ impl PodMarks {
     /// Adds the marks for the events since the last call.
     #[inline(never)]
     pub fn look(&mut self, world: &World, marks: &mut Vec<TapeItem>) {
-        let events: Vec<&PodEvent> =
-            world.pod_events().rev().take_while(|event| event.at_us >= self.at_us).collect();
+        let events: Vec<_> =
+            world.pod_observations().rev().take_while(|(event, _)| event.at_us >= self.at_us).collect();
         marks.extend(events.iter().rev().skip(self.count).filter_map(|event| mark(world, event)));
-        if let Some(last) = events.first() {
-            let count = events.iter().take_while(|event| event.at_us == last.at_us).count();
+        if let Some((last, _)) = events.first() {
+            let count = events.iter().take_while(|(event, _)| event.at_us == last.at_us).count();
             *self = PodMarks { at_us: last.at_us, count };
         }
     }

@@ -6,6 +6,7 @@
 
 pub(crate) mod action;
 pub(crate) mod fault;
+mod gaps;
 pub(crate) mod machine;
 pub(crate) mod manifest;
 pub mod marks;
@@ -14,6 +15,11 @@ pub mod setup;
 #[doc(hidden)]
 pub mod startup;
 pub mod versions;
+
+/// Appends a comment to a configuration, on its own line.
+fn push_line(conf: &mut String, prefix: &str, words: &str) {
+    conf.extend([if conf.is_empty() || conf.ends_with('\n') { "" } else { "\n" }, prefix, words, "\n"]);
+}
 
 /// Declares a released enum, with conversions between its variants and those of the model's enum that have the same names.
 /// `+ field` is an option that only the model's variant has.

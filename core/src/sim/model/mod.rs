@@ -5,6 +5,7 @@
 pub(crate) mod deployment;
 pub mod fault;
 pub mod files;
+pub(crate) mod gaps;
 pub(crate) mod hardware;
 pub(crate) mod ids;
 pub(crate) mod life;
@@ -15,5 +16,6 @@ pub(crate) mod program;
 pub(crate) mod workload;
 
 pub use fault::FaultKind;
+pub use gaps::{Gap, GapKind, Gaps};
 pub use observation::{ContainerEvent, Observation, PodChange, ProbeKind, SupervisorEvent};
 pub use op::Op;

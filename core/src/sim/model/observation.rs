@@ -14,6 +14,15 @@ pub const KUBERNETES_PREFIX: &str = "kubernetes: ";
 /// What the trace record of a lookup that hangs begins with. No log has that line.
 pub(crate) const LOOKUP_PREFIX: &str = "getaddrinfo: ";
 
+// The key phrases.
+const UNHEALTHY: &str = "unhealthy, sending SIGTERM";
+const STOP_TIMEOUT: &str = "stop timeout is over";
+pub(crate) const UNSCHEDULABLE: &str = "nodes are available";
+const DELETING: &str = "The pod is being deleted";
+const PROBE: &str = "probe of container";
+const NOT_FORWARDED: &str = "does not pass SIGTERM on";
+const GRACE_OVER: &str = "The grace period is over";
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[doc(hidden)]
 pub enum Observation {
@@ -96,6 +105,21 @@ impl Observation {
         format!("{prefix}{self}")
     }
 
+    /// Returns the part of its line for an `expect log` pattern, if a finding can rest on it. It has no output or figure, because those may
+    /// be secret or differ in a replay.
+    pub fn key_phrase(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::Supervisor(SupervisorEvent::Unhealthy { is_stopped: true }) => UNHEALTHY,
+            Self::Supervisor(SupervisorEvent::StopTimeoutOver) => STOP_TIMEOUT,
+            Self::Pod(PodChange::Unschedulable { .. }) => UNSCHEDULABLE,
+            Self::Pod(PodChange::Deleting) => DELETING,
+            Self::Container { event: ContainerEvent::ProbeFailed { .. }, .. } => PROBE,
+            Self::Container { event: ContainerEvent::SigtermNotForwarded, .. } => NOT_FORWARDED,
+            Self::Container { event: ContainerEvent::GracePeriodOver, .. } => GRACE_OVER,
+            _ => return None,
+        })
+    }
+
     /// What follows an exit is no warning, because a process's last warning must say why it has exited.
     pub(crate) fn level(&self) -> LogLevel {
         use SupervisorEvent::{CheckFailed, NotStartedAtBoot, StopTimeoutOver, Unhealthy};
@@ -127,9 +151,9 @@ impl SupervisorEvent {
             Self::CheckFailed { failures, limit, output } => {
                 format!("health check failed ({failures} of {limit}): {output}")
             }
-            Self::Unhealthy { is_stopped: true } => "the process is unhealthy, sending SIGTERM".into(),
+            Self::Unhealthy { is_stopped: true } => format!("the process is {UNHEALTHY}"),
             Self::Unhealthy { is_stopped: false } => "the process is unhealthy".into(),
-            Self::StopTimeoutOver => "the stop timeout is over, sending SIGKILL".into(),
+            Self::StopTimeoutOver => format!("the {STOP_TIMEOUT}, sending SIGKILL"),
             Self::RestartScheduled { code, delay_us } => {
                 format!("exit code {code}, restarting in {}", show_time(*delay_us))
             }
@@ -152,7 +176,7 @@ impl PodChange {
             Self::SandboxCreated { ip } => format!("The pod has the address {ip}"),
             Self::Ready => "The pod is ready".into(),
             Self::NotReady => "The pod is not ready".into(),
-            Self::Deleting => "The pod is being deleted".into(),
+            Self::Deleting => DELETING.into(),
             Self::NotSimulated { what } => format!("Not simulated: {what}"),
         }
     }
@@ -178,17 +202,17 @@ impl ContainerEvent {
             Self::PostStartFailed => format!("The postStart hook of container {name} failed"),
             Self::ProbeFailed { kind, failures, limit, output } => {
                 let count = if *failures > 0 { format!(" ({failures} of {limit})") } else { String::new() };
-                format!("{kind:?} probe of container {name} failed{count}: {output}")
+                format!("{kind:?} {PROBE} {name} failed{count}: {output}")
             }
             Self::Stopping => format!("Stopping container {name}"),
             Self::PreStopFinished => format!("The preStop hook of container {name} has finished"),
             Self::PreStopFailed => format!("The preStop hook of container {name} failed"),
             Self::PreStopTimedOut => format!("The preStop hook of container {name} used up the grace period"),
             Self::SigtermNotForwarded => {
-                format!("The shell of container {name} does not pass SIGTERM on to its server")
+                format!("The shell of container {name} {NOT_FORWARDED} to its server")
             }
             Self::SigtermIgnored => format!("The script of container {name} ignores SIGTERM"),
-            Self::GracePeriodOver => format!("The grace period is over, sending SIGKILL to container {name}"),
+            Self::GracePeriodOver => format!("{GRACE_OVER}, sending SIGKILL to container {name}"),
             Self::Exited { code } => format!("Container {name} exited with code {code}"),
             Self::BackOff { code, delay_us } => format!(
                 "Back-off {} restarting failed container {name} (exit code {code})",

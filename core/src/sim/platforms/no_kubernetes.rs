@@ -6,6 +6,7 @@
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::net::Notice;
 use crate::sim::model::deployment::Options;
+use crate::sim::model::gaps::Gap;
 use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::op::Op;
 use crate::sim::platforms::Runtime;
@@ -33,7 +34,7 @@ impl Pods {
         None
     }
 
-    pub fn shell_gap(&self) -> Option<&str> {
+    pub fn shell_gap(&self) -> Option<&Gap> {
         None
     }
 

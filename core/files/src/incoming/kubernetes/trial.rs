@@ -5,7 +5,6 @@ use super::super::servers::{Role, Server, Servers};
 use super::super::version::{Chosen, sync_gap};
 use super::super::{hidden_flaws, words};
 use super::Draft;
-use crate::gaps::Gaps;
 use crate::login::logins_of;
 use crate::outgoing::Secrets;
 use crate::pod_start;
@@ -13,6 +12,7 @@ use crate::readiness::is_forming;
 use crate::release::Release;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::kubernetes::Options;
+use vitrine_core::sim::model::Gaps;
 use vitrine_core::sim::{NodeSetup, Setup, World};
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::image::Image;
@@ -198,7 +198,7 @@ pub(super) fn run(mut draft: Draft) -> Result<Servers, String> {
     let creator = world
         .manifest()
         .and_then(Manifest::cluster_creator)
-        .filter(|_| is_unformed && Gaps::of_pods(&world).open.is_empty());
+        .filter(|_| is_unformed && world.pod_gaps().next().is_none());
     if let Some(creator) = creator {
         draft.gaps.push(format!(
             "`{}` should create the cluster, but does not. `kubectl logs` shows what its pods print.",
@@ -221,8 +221,9 @@ pub(super) fn run(mut draft: Draft) -> Result<Servers, String> {
     servers.login_hint = (0..servers.nodes.len() as u32).find_map(|node| logins_of(&world, node).hint());
     note_versions(&mut servers, &world);
     hidden_flaws::record_pods(&mut servers, &world.setup().nodes);
-    let mut own = Gaps::of_pods(&world);
-    own.open.extend(match has_finished {
+    let own: Gaps = world.pod_gaps().cloned().collect();
+    draft.gaps.extend(own.texts());
+    draft.gaps.extend(match has_finished {
         true if is_only_planned => Vec::new(),
         true => pod_start::problems(&world),
         false => vec![
@@ -231,7 +232,7 @@ pub(super) fn run(mut draft: Draft) -> Result<Servers, String> {
     });
     servers.has_guessed_settings |= draft.is_guessed || own.has_guessed_settings;
     let secrets = Secrets::of(&world);
-    draft.gaps.into_iter().chain(own.open).for_each(|gap| servers.assume(secrets.hide(&gap)));
+    draft.gaps.into_iter().for_each(|gap| servers.assume(secrets.hide(&gap)));
     servers.notes.extend(draft.notes.into_iter().chain(world.pod_assumptions().cloned()).map(Note::Say));
     Ok(servers)
 }

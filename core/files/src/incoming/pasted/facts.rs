@@ -10,9 +10,9 @@ use super::members::Member;
 use super::records::Record;
 use super::settings::Settings;
 use super::usage::Usage;
-use crate::gaps;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::machine::Machine;
+use vitrine_core::sim::model::Gaps;
 
 /// The fields of `INFO` and `CLUSTER INFO` that are read.
 pub(super) const INFO_FIELDS: [&str; 24] = [
@@ -117,7 +117,7 @@ impl Facts {
         }
         report.machine = Machine::marked_in(&conf.text).unwrap_or_default();
         report.gap_lines =
-            conf.text.lines().filter(|line| gaps::is_marked(line)).flat_map(|it| [it, "\n"]).collect();
+            conf.text.lines().filter(|line| Gaps::is_marked(line)).flat_map(|it| [it, "\n"]).collect();
         report.settings.is_complete = true;
         self.reports.push(report);
     }

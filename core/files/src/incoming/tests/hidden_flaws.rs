@@ -7,7 +7,7 @@ use super::*;
 fn check(files: &[(impl AsRef<str>, impl AsRef<str>)], expected: &str) {
     let texts: Vec<(&str, &str)> = files.iter().map(|(path, text)| (path.as_ref(), text.as_ref())).collect();
     let files: Vec<(&str, &[u8])> = texts.iter().map(|(path, text)| (*path, text.as_bytes())).collect();
-    let gaps = servers(&brought(&files)).gaps().open;
+    let gaps = servers(&brought(&files)).gaps().texts();
     let fits =
         gaps.len() == usize::from(!expected.is_empty()) && gaps.iter().all(|it| it.starts_with(expected));
     assert!(fits, "expected `{expected}`, found {gaps:?} for {texts:?}");

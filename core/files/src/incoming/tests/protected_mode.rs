@@ -13,7 +13,7 @@ fn outcome(files: &[(&str, String)], node: &str) -> (bool, String) {
     let is_denied = matches!(ask(&world, node, "PING"), Value::Error(_));
     let is_told = servers.notes.iter().any(|note| note.to_string().contains("refuses connections"));
     assert_eq!(is_denied, is_told, "{:?}", servers.notes);
-    (is_denied, servers.gaps().open.concat())
+    (is_denied, servers.gaps().texts().concat())
 }
 
 #[test]

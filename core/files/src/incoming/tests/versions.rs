@@ -39,7 +39,7 @@ fn a_directive_chooses_the_version_of_all_files_unless_the_user_has() {
     incoming.force_version(Version::Redis8);
     let forced = servers(&incoming);
     assert_eq!(names(&forced), ["redis-8", "redis-8"]);
-    assert!(forced.gaps().rejected[0].contains("another version"));
+    assert!(forced.gaps().rejected().unwrap().text.contains("another version"));
 }
 
 #[test]
@@ -107,7 +107,7 @@ fn a_full_sync_that_works_only_in_the_simulator_is_a_gap() {
             "services:\n  a:\n    image: redis:{master}\n  b:\n    image: redis:{replica}\n    \
              command: redis-server --replicaof a 6379\n"
         );
-        open(&[("compose.yml", compose.as_str())]).gaps().open.concat()
+        open(&[("compose.yml", compose.as_str())]).gaps().texts().concat()
     };
     assert!(gaps("8.8", "7.4").contains("Redis 7.4 on b cannot load the RDB files of Redis 8.8 on a"));
     assert!(gaps("7.4", "8.8").contains("Redis 7.4 on a cannot load"));
@@ -126,7 +126,7 @@ fn an_image_must_have_the_program_and_the_directives_of_its_service() {
         ("redis:7.0", "--activedefrag yes", ""),
     ] {
         let compose = format!("services:\n  a:\n    image: {image}\n    command: {command}\n");
-        let gaps = open(&[("compose.yml", compose.as_str())]).gaps().open.concat();
+        let gaps = open(&[("compose.yml", compose.as_str())]).gaps().texts().concat();
         assert!(gaps.contains(words) && gaps.is_empty() == words.is_empty(), "{image}: {gaps}");
     }
 }

@@ -2,13 +2,13 @@
 
 use super::command_names::CommandNames;
 use super::pods::Needles;
-use crate::gaps::is_marked;
 use crate::login::hash_of;
 use crate::release::Release;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::resp::{encode_command, split_requests};
 use vitrine_core::sim::marks;
+use vitrine_core::sim::model::Gaps;
 use vitrine_core::version::Version;
 use vitrine_data::secrets::{Secret, secrets};
 
@@ -131,7 +131,7 @@ impl Passwords {
     /// A configuration. Its comments go, because old passwords stand in them. Its gaps, its labels, its version and its machine stay.
     pub fn in_conf(&mut self, text: &str) -> String {
         let is_mark = |line: &str| {
-            is_marked(line)
+            Gaps::is_marked(line)
                 || crate::labels::is_of_compose(line)
                 || Release::recorded_in(line).is_some()
                 || Version::name_in_mark(line).is_some()

@@ -98,6 +98,7 @@ impl Mock {
             match step.next {
                 Next::Sleep(us) => self.now_us += us,
                 Next::Exit(0) => return all,
+                Next::Unsupported(gap) => return format!("{all}Unsupported({:?})", gap.text),
                 other => return format!("{all}{other:?}"),
             }
             for (_, name) in self.deletions.extract_if(.., |it| it.0 <= self.now_us) {

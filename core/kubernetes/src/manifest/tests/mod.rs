@@ -26,7 +26,7 @@ fn objects(place: &str, fields: &str) -> Vec<Value> {
 }
 
 fn gaps(objects: Vec<Value>) -> String {
-    Manifest::of(objects).unwrap().gaps.join("\n")
+    Manifest::of(objects).unwrap().gaps.into_iter().map(|gap| gap.text).collect::<Vec<_>>().join("\n")
 }
 
 #[test]
@@ -138,5 +138,18 @@ fn files_from_outside_of_the_manifest_are_unknown() {
             expected,
             "{volume} {mount}"
         );
+    }
+}
+
+#[test]
+fn only_a_missing_config_map_or_an_unknown_image_means_guessed_settings() {
+    use vitrine_node::gap::GapKind::{Guessed, Omitted};
+    for (container, kind) in [
+        ("{envFrom: [{configMapRef: {name: absent}}]}", Guessed),
+        ("{envFrom: [{secretRef: {name: absent}}]}", Omitted),
+        ("{image: shop/my-redis}", Guessed),
+    ] {
+        let gaps = Manifest::of(objects("container", container)).unwrap().gaps;
+        assert!(matches!(&gaps[..], [gap] if gap.kind == kind), "{container}: {gaps:?}");
     }
 }

@@ -233,3 +233,13 @@ impl Node {
         self.is_master() && !self.loading() && (!self.config.cluster_enabled || has_slots())
     }
 }
+
+/// How the log line about a new sample starts. No real server has it.
+#[doc(hidden)]
+pub const SAMPLE_NOTICE: &str = "Declared size:";
+
+/// Returns the number of keys that a key stands for, if it is a sample key.
+#[doc(hidden)]
+pub fn declared_keys(name: &[u8]) -> Option<u64> {
+    Some(Weight::of(name)).filter(|weight| weight.is_some()).map(|weight| weight.keys + 1)
+}

@@ -2,6 +2,7 @@
 //!
 //! A master tells its replicas only the figures, and each makes the same keys. So a change of size does not pass through the backlog.
 
+use super::SAMPLE_NOTICE;
 use crate::cluster::slots::{SLOTS, key_slot};
 use crate::host::{LogLevel, Now};
 use crate::node::Node;
@@ -89,7 +90,7 @@ impl Node {
         let len = self.sample().len;
         self.log(
             LogLevel::Notice,
-            format!("Declared size: {len} sample keys stand for {keys} keys and {bytes} bytes"),
+            format!("{SAMPLE_NOTICE} {len} sample keys stand for {keys} keys and {bytes} bytes"),
         );
         self.scale.seeding = Some(Step::OtherFiles);
         self.go_on_seeding();

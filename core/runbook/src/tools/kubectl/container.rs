@@ -75,7 +75,7 @@ impl Shell {
                 self.report_kubectl_errors(&step.errors, 0)?;
                 Ok(pods.into_iter().find(|pod| pod.name == exec.pod).map(|pod| (exec, pod)).ok_or(1))
             }
-            Next::Unsupported(why) => Err(as_sentences(&why).into()),
+            Next::Unsupported(why) => Err(as_sentences(&why.text).into()),
             Next::Exit(_) | Next::Sleep(_) => self.report_kubectl_errors(&step.errors, 1).map(Err),
         }
     }

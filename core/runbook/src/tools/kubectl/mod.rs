@@ -19,7 +19,7 @@ use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::Target;
 use vitrine_core::sim::kubernetes::{ShellResult, UNSUPPORTED};
-use vitrine_core::sim::model::Op;
+use vitrine_core::sim::model::{Gap, GapKind, Op};
 use vitrine_core::sim::terminal::{ANSWER_LEN_MAX, Answer};
 use vitrine_files::word_list::is_in;
 use vitrine_kubernetes::kubectl::{Effect, HINT, effect, rejection};
@@ -68,11 +68,11 @@ fn line_of(args: &[String], input: Option<&str>) -> String {
 }
 
 /// Returns true if a command only displays objects, and has failed because their type is not simulated.
-fn lists_other_types(args: &[String], errors: &str) -> bool {
+fn lists_other_types(args: &[String], gap: Option<&Gap>) -> bool {
     const TYPES: &str = "pv persistentvolume sc storageclass storageclasses ing ingress ingresses ns namespace ds daemonset rs \
                          replicaset cj cronjob hpa horizontalpodautoscaler sa serviceaccount crd customresourcedefinition \
                          netpol networkpolicy networkpolicies endpointslice role rolebinding quota resourcequota";
-    let named = errors.split_once("the resource type `").and_then(|it| it.1.split('`').next());
+    let named = gap.filter(|it| it.kind == GapKind::ResourceType).and_then(|it| it.subject.as_deref());
     let is_real =
         |name: &str| name.contains('.') || is_in(TYPES, name) || is_in(TYPES, name.trim_end_matches('s'));
     named.is_some_and(is_real)
@@ -170,10 +170,10 @@ impl Shell {
             self.rehearsal.end_kubectl();
         }
         let ShellResult { status, output, errors, .. } = result?;
-        let gap = self.rehearsal.world.shell_gap().filter(|_| status != UNSUPPORTED).map(str::to_owned);
+        let gap = self.rehearsal.world.shell_gap().filter(|_| status != UNSUPPORTED).cloned();
         let absent = self.absent_workloads(&errors);
         if status == UNSUPPORTED || gap.is_some() || !absent.is_empty() {
-            if gap.is_none() && !is_step && lists_other_types(args, &errors) {
+            if gap.is_none() && !is_step && lists_other_types(args, self.rehearsal.world.shell_gap()) {
                 return self.run_read_only("kubectl");
             }
             let skipped = self.skip_unrelated(&absent);

@@ -125,7 +125,7 @@ impl FairnessRules {
     /// Why it does not count.
     pub fn allow(&self, what: &Condition, world: &World, first_action: usize) -> Result<(), String> {
         if let Some(gap) = world.pod_gaps().next() {
-            let gap = gap.trim_end_matches('.');
+            let gap = gap.text.trim_end_matches('.');
             return Err(format!(
                 "this does not count, because the pods use something that is not simulated: {gap}"
             ));

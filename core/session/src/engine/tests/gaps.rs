@@ -5,7 +5,7 @@ use crate::engine::testing::{bring, open, started};
 use crate::storage::records::{Meta, Stored};
 use vitrine_data::Verdict;
 use vitrine_data::runbook::{Inputs, Pace, Topic};
-use vitrine_files::gaps::{ACCEPT, Gaps};
+use vitrine_files::gaps::ACCEPT;
 
 const MASTER: &str = "port 7001\nrequirepass Zq9\ninclude tuning.conf\n";
 
@@ -25,15 +25,15 @@ fn reloaded(engine: &Engine) -> Engine {
 #[test]
 fn gaps_survive_storage_links_and_changes_of_their_node() {
     let mut engine = imported();
-    let gaps = Gaps::of(engine.world());
-    assert!(gaps.has_guessed_settings && gaps.open.concat().contains("tuning.conf"), "{gaps:?}");
+    let gaps = engine.world().gaps();
+    assert!(gaps.has_guessed_settings && gaps.texts().concat().contains("tuning.conf"), "{gaps:?}");
     for (link, generated) in [(false, false), (true, true)] {
         let shared = Engine::open(&engine.share(link, generated).unwrap(), true).unwrap();
-        assert_eq!(Gaps::of(shared.world()), gaps);
+        assert_eq!(shared.world().gaps(), gaps);
     }
     for change in ["write-conf db1 \"port 7001\"", "remove-node db1"] {
         line(&mut engine, change).unwrap();
-        assert_eq!(Gaps::of(reloaded(&reloaded(&engine)).world()), gaps, "{change}");
+        assert_eq!(reloaded(&reloaded(&engine)).world().gaps(), gaps, "{change}");
     }
 }
 
@@ -66,7 +66,7 @@ fn a_runbook_passes_only_once_the_gaps_are_accepted() {
 fn a_file_that_could_not_be_used_is_a_gap() {
     for (name, is_gap) in [("db2/redis.conf", true), ("notes.txt", false)] {
         let files = [("db1/redis.conf", &b"port 7001\nappendonly yes\n"[..]), (name, b"")];
-        let gaps = Gaps::of(open(&mut bring(&files).0).unwrap().world());
-        assert_eq!(gaps.open.concat().contains(name), is_gap, "{gaps:?}");
+        let gaps = open(&mut bring(&files).0).unwrap().world().gaps();
+        assert_eq!(gaps.texts().concat().contains(name), is_gap, "{gaps:?}");
     }
 }

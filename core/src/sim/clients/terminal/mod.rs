@@ -38,6 +38,10 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use tool::Tool;
 
+/// How the error starts if a node does not reply. A real redis-cli would keep waiting.
+#[doc(hidden)]
+pub const NO_ANSWER: &str = "No answer";
+
 /// After how long without an answer a command is given up, in microseconds. Commands that wait by design are not.
 pub const COMMAND_TIMEOUT_US: u64 = 1_000_000;
 /// How many lines of output a terminal keeps until they are taken; then the oldest go.
@@ -676,7 +680,7 @@ impl Terminal {
         // Without redis-cli's `(error)`, which stands before what a server said.
         self.node_is_gone(
             io,
-            format!("No answer from {} after {} ms", self.address(), COMMAND_TIMEOUT_US / 1000),
+            format!("{NO_ANSWER} from {} after {} ms", self.address(), COMMAND_TIMEOUT_US / 1000),
         );
     }
 

@@ -1,6 +1,6 @@
 //! `redis-cli --cluster …` in a terminal: it has the terminal's host, its keyboard and its one connection while it runs.
 
-use super::{COMMAND_TIMEOUT_US, TermKind, TermLine, Terminal, loopback, lost_words};
+use super::{COMMAND_TIMEOUT_US, NO_ANSWER, TermKind, TermLine, Terminal, loopback, lost_words};
 use crate::host::NetError;
 use crate::sim::clients::client::{ClientEvent, Io};
 use crate::sim::clients::cluster_cli::{ClusterCli, Event, Options, Wish, help};
@@ -160,7 +160,7 @@ impl Terminal {
         tool.skip = 0;
         let event = match (tool.at.take(), error) {
             (None, error) => Event::NotReached(error.strerror().to_string()),
-            (Some((ip, port)), NetError::TimedOut) => Event::Gone(format!("No answer from {ip}:{port}")),
+            (Some((ip, port)), NetError::TimedOut) => Event::Gone(format!("{NO_ANSWER} from {ip}:{port}")),
             (Some(_), error) => Event::Gone(format!("Error: {}", lost_words(error))),
         };
         self.resume_tool(io, Some(event));

@@ -301,7 +301,7 @@ impl Load {
                 // Who holds a lock finishes the work and releases it.
                 let works = state.op == Op::Unlock && state.tries == 0;
                 if state.used && state.conn.is_none() && !works {
-                    self.end_op(io, op, Outcome::Error("stopped".into()));
+                    self.end_op(io, op, Outcome::Error(super::STOPPED.into()));
                 }
             }
         }
@@ -315,7 +315,7 @@ impl Load {
             let op = &before.ops[index as usize];
             if op.used {
                 let sent = op.conn.is_some_and(|conn| before.conns[conn as usize].up);
-                let why = "stopped".into();
+                let why = super::STOPPED.into();
                 let unknown = sent && op.op.writes();
                 before.end_op(io, index, if unknown { Outcome::Unknown(why) } else { Outcome::Error(why) });
             }

@@ -54,3 +54,7 @@ pub mod traffic;
 pub use followed::FOLLOWED_PER_SECOND;
 pub(crate) use load::Load;
 pub use running::{GivenMaster, History};
+
+/// The error of an operation that ends because its workload was stopped.
+#[doc(hidden)]
+pub const STOPPED: &str = "stopped";

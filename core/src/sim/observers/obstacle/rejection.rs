@@ -13,7 +13,7 @@ impl Explainer<'_> {
         self.hosts.sentinel_node(index)?.sentinel()
     }
 
-    pub(super) fn rejections(&self, sentinel: NodeId, master: &MasterView, place: &Place) -> Rejections {
+    pub fn rejections(&self, sentinel: NodeId, master: &MasterView, place: &Place) -> Rejections {
         let now_ms = self.hosts.clocks_of(sentinel).wall_ms();
         let mut all = self.sentinel_at(sentinel).and_then(|own| own.rejections(&master.name, place, now_ms));
         if let Some(all) = &mut all

@@ -4,6 +4,7 @@ use super::Pods;
 use super::pod::Run;
 use super::services::service_address;
 use super::tasks::Place;
+use crate::sim::model::gaps::Gap;
 use crate::sim::processes::hosts::Hosts;
 use vitrine_kubernetes::container::Environment;
 
@@ -55,7 +56,7 @@ impl Pods {
         (!addresses.is_empty()).then(|| addresses.iter().flat_map(behind).collect())
     }
 
-    pub fn shell_gap(&self) -> Option<&str> {
+    pub fn shell_gap(&self) -> Option<&Gap> {
         self.cluster.as_ref()?.shell_gap.as_deref()
     }
 }

@@ -112,7 +112,7 @@ impl Kubernetes<'_> {
         let slot = match self.ensure_slot(workload, ordinal) {
             Ok(slot) => slot,
             Err(why) => {
-                super::remember(&mut self.cluster_mut().gaps, &format!("A pod is missing: {why}."));
+                self.cluster_mut().add_gap(&format!("A pod is missing: {why}."));
                 return;
             }
         };

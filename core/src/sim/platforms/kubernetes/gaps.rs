@@ -61,7 +61,7 @@ impl Kubernetes<'_> {
     pub(super) fn note_unusable_lines(&mut self, slot: usize, node: NodeId) {
         let lines = self.hosts().node_at(node).into_iter().flat_map(|node| &node.config().missing);
         // Modules are an assumption.
-        let reasons: Vec<&str> = lines.map(|it| it.why).filter(|why| !why.starts_with("modules")).collect();
+        let reasons: Vec<&str> = lines.filter(|it| !it.needs_module()).map(|it| it.why).collect();
         for why in reasons {
             self.pod_gap(
                 slot,

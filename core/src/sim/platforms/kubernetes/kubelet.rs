@@ -186,7 +186,7 @@ impl Kubernetes<'_> {
             (State::Running(now_us), Rc::new(environment), false);
         run.probes = ProbeState::at_start(container, now_us);
         for gap in &gaps {
-            super::remember(&mut self.cluster_mut().gaps, gap);
+            self.cluster_mut().add_gap(gap);
         }
         self.container_event(place, ContainerEvent::Started);
         if container.role != Role::Passive {

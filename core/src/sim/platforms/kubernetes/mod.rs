@@ -34,6 +34,7 @@ pub use vitrine_kubernetes::status::{ContainerStatus, MachineStatus, PodEvent, P
 pub use volumes::LINKS_PATH;
 
 use crate::sim::machines::queue::Ev;
+use crate::sim::model::gaps::{Gap, GapKind};
 use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::life::Life;
 use crate::sim::model::machine::MachinePart;
@@ -112,10 +113,10 @@ pub(crate) struct Cluster {
     /// The nodes that were started by hand, or have got power, since then.
     started: Vec<NodeId>,
     events: Chunks<(PodEvent, Observation)>,
-    gaps: Rc<Vec<String>>,
+    gaps: Rc<Vec<Gap>>,
     assumptions: Rc<Vec<String>>,
     /// The first gap of the last line in a terminal. It says nothing about the manifest.
-    shell_gap: Option<Rc<str>>,
+    shell_gap: Option<Rc<Gap>>,
     /// Whether the Services must be computed again.
     is_dirty: bool,
     /// Whether all pods have been ready at once.
@@ -125,6 +126,11 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
+    /// Returns true if the gap is new.
+    fn add_gap(&mut self, text: &str) -> bool {
+        remember(&mut self.gaps, Gap::new(GapKind::Runtime, text))
+    }
+
     fn next_id(&mut self) -> u32 {
         self.last_id += 1;
         self.last_id
@@ -143,10 +149,10 @@ impl Cluster {
     }
 }
 
-fn remember(notes: &mut Rc<Vec<String>>, text: &str) -> bool {
-    let is_new = notes.len() < NOTES_MAX && !notes.iter().any(|note| note == text);
+fn remember<T: Clone + PartialEq>(notes: &mut Rc<Vec<T>>, note: T) -> bool {
+    let is_new = notes.len() < NOTES_MAX && !notes.contains(&note);
     if is_new {
-        Rc::make_mut(notes).push(text.to_owned());
+        Rc::make_mut(notes).push(note);
     }
     is_new
 }
@@ -331,7 +337,7 @@ impl Kubernetes<'_> {
 
     /// Records something that a pod did and that is not simulated.
     fn pod_gap(&mut self, slot: usize, text: &str) {
-        if remember(&mut self.cluster_mut().gaps, text) {
+        if self.cluster_mut().add_gap(text) {
             self.pod_event(slot, PodChange::NotSimulated { what: text.to_owned() });
         }
     }

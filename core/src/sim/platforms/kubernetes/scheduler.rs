@@ -4,6 +4,7 @@ use super::pod::Stage;
 use super::setup::pod_address;
 use super::{Cluster, Kubernetes};
 use crate::sim::model::deployment::Addresses;
+use crate::sim::model::observation::UNSCHEDULABLE;
 
 /// One in this many recreated pods gets a free address of another pod, unless the scenario says otherwise.
 const REUSE_ODDS: u64 = 4;
@@ -49,7 +50,7 @@ impl Cluster {
             ];
             let reasons =
                 reasons.iter().filter(|it| it.0 > 0).map(|(count, why)| format!("{count} node(s) {why}"));
-            format!("0/{} nodes are available: {}", machines.len(), reasons.collect::<Vec<_>>().join(", "))
+            format!("0/{} {UNSCHEDULABLE}: {}", machines.len(), reasons.collect::<Vec<_>>().join(", "))
         })
     }
 

@@ -7,6 +7,7 @@ use crate::resp::Decoder;
 use crate::sim::clients::client::Kind;
 use crate::sim::clients::terminal::lost_words;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::gaps::Gap;
 use crate::sim::model::ids::ClientId;
 use crate::sim::model::observation::ContainerEvent;
 use crate::sim::processes::process::LOG_LINES_MAX;
@@ -251,10 +252,10 @@ impl Kubernetes<'_> {
                 }
                 Effect::Disconnect => self.disconnect_task(id),
                 Effect::Gap(text) if noted.is_none() => {
-                    self.cluster_mut().shell_gap.get_or_insert(text.into());
+                    self.cluster_mut().shell_gap.get_or_insert(Gap::omitted(text).into());
                 }
                 Effect::Gap(text) => noted.iter().for_each(|place| self.pod_gap(place.0, &text)),
-                Effect::Assumption(text) => drop(remember(&mut self.cluster_mut().assumptions, &text)),
+                Effect::Assumption(text) => drop(remember(&mut self.cluster_mut().assumptions, text)),
             }
         }
         self.begin_request(id, place, output.request);
@@ -312,7 +313,7 @@ impl Kubernetes<'_> {
         // A terminal's shell ends with its line, and would take its background jobs along.
         if self.task(id).is_some_and(|task| task.place.is_none()) && self.cluster().has_forks(id) {
             const WHY: &str = "A background job that outlasts its line is not simulated. End the line with `wait`, or remove the `&`.";
-            self.cluster_mut().shell_gap.get_or_insert(WHY.into());
+            self.cluster_mut().shell_gap.get_or_insert(Gap::omitted(WHY).into());
             self.print(id, 1, &format!("{WHY}\n"));
             status = UNSUPPORTED;
         }
@@ -411,7 +412,7 @@ impl Kubernetes<'_> {
                     Some((slot, _)) => {
                         self.pod_gap(slot, "A script in a pod runs a kubectl command that is not simulated.")
                     }
-                    None => drop(self.cluster_mut().shell_gap.get_or_insert(why.as_str().into())),
+                    None => drop(self.cluster_mut().shell_gap.get_or_insert(why.clone().into())),
                 }
                 self.program_printed(id, 1, &format!("{why}\n"));
                 self.program_exited(id, UNSUPPORTED);

@@ -3,6 +3,7 @@
 use super::pod::{Pod, Stage, State};
 use super::scheduler::{machine_address, machine_name};
 use super::{ContainerStatus, MachineStatus, Manifest, PodEvent, PodStatus, Pods, Slot, WorkloadStatus};
+use crate::sim::model::gaps::Gap;
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::observation::Observation;
 use crate::sim::processes::hosts::Hosts;
@@ -168,10 +169,10 @@ impl Pods {
         self.cluster.iter().flat_map(|cluster| cluster.events.iter())
     }
 
-    pub fn pod_gaps(&self) -> impl Iterator<Item = &String> {
+    pub fn pod_gaps(&self) -> impl Iterator<Item = &Gap> {
         self.cluster.iter().flat_map(|cluster| {
             let known = &cluster.manifest.gaps;
-            known.iter().chain(cluster.gaps.iter().filter(|gap| !known.contains(gap)))
+            known.iter().chain(cluster.gaps.iter().filter(|gap| !gap.is_among(known)))
         })
     }
 

@@ -259,6 +259,12 @@ impl World {
         self.explainer().order_rejection(NodeId(sentinel), master, place)
     }
 
+    /// Returns that error.
+    #[doc(hidden)]
+    pub fn order_error(&self, sentinel: u32, master: &MasterView, place: &Place) -> Option<String> {
+        Some(self.explainer().rejections(NodeId(sentinel), master, place).order?.1.to_string())
+    }
+
     /// Returns the epoch of a Sentinel's last failover and why it fails or has failed, as a clause; `None` if there is no such failure.
     #[doc(hidden)]
     pub fn failover_failure(&self, sentinel: u32, master: &MasterView) -> Option<(u64, String)> {

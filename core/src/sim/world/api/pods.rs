@@ -1,7 +1,8 @@
-//! Pods. Every result is empty in a world without a manifest.
+//! Pods. Except for the gaps, every result is empty in a world without a manifest.
 
 use crate::sim::clients::client::Kind;
 use crate::sim::model::deployment::Addresses;
+use crate::sim::model::gaps::{Gap, Gaps};
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::observation::Observation;
 use crate::sim::platforms::kubernetes::{
@@ -54,7 +55,7 @@ impl World {
     }
 
     /// What the last line in any terminal has run that is not simulated, such as a program in a container.
-    pub fn shell_gap(&self) -> Option<&str> {
+    pub fn shell_gap(&self) -> Option<&Gap> {
         self.pods.shell_gap()
     }
 
@@ -130,8 +131,21 @@ impl World {
     }
 
     /// What the manifest lacks, and what its scripts have run so far that is not simulated. Each gap must prevent a pass.
-    pub fn pod_gaps(&self) -> impl Iterator<Item = &String> {
+    pub fn pod_gaps(&self) -> impl Iterator<Item = &Gap> {
         self.pods.pod_gaps()
+    }
+
+    /// All gaps: those of the deployment, of its pods, and of the files on its disks. So replacing a file removes none.
+    pub fn gaps(&self) -> Gaps {
+        let mut gaps = Gaps::in_setups(&[self.first_setup(), self.setup()]);
+        let mut files: Vec<String> = self.hosts.ids().map(|node| self.hosts.conf_on_disk(node)).collect();
+        if self.has_pods() {
+            gaps.append(self.pod_gaps().cloned().collect::<Gaps>().without(&gaps));
+            // No disk has the manifest, which may accept them.
+            files.extend(self.first_setup().nodes.first().map(|node| node.conf.clone()));
+        }
+        gaps.add_files(files.iter().map(String::as_str));
+        gaps
     }
 
     /// The first gap and its remedy, unless the user has accepted the gaps.

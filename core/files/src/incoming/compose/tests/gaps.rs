@@ -14,7 +14,7 @@ fn cluster(before: &str, options: &str, rest: &str) -> String {
 fn check(compose: &str, expected: &str) {
     let gaps = servers(&[("compose.yml", compose), ("s/sentinel.conf", "sentinel monitor m db 6379 1\n")])
         .gaps()
-        .open;
+        .texts();
     let fits = gaps.len() == usize::from(!expected.is_empty()) && gaps.concat().contains(expected);
     assert!(fits, "expected `{expected}`, found {gaps:?} for {compose}");
 }

@@ -98,7 +98,7 @@ fn the_same_pair_with_its_configuration() {
         ("notes/redis.conf1", "port 6380\nrequirepass one\n"),
         ("notes/redis.conf2-slave-01", "slaveof redismaster 6380\nmasterauth one\n"),
     ]);
-    let [gap] = &pair.gaps().open[..] else { panic!("{:?}", pair.missing) };
+    let [gap] = &pair.gaps().texts()[..] else { panic!("{:?}", pair.missing) };
     assert!(gap.contains("overwrite each other's files in one volume"), "{gap}");
     assert_eq!(config(&pair, "redismaster").port, 6380);
     assert_eq!(pair.nodes[1].role, Role::ReplicaOf("redismaster".into()));

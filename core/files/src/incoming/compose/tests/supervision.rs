@@ -9,7 +9,7 @@ fn read(lines: &str, dockerfile: &str) -> [String; 3] {
         servers(&[("compose.yml", &compose), ("Dockerfile", &format!("FROM redis:7.0\n{dockerfile}"))]);
     let marks = servers.nodes[0].conf.lines().filter_map(|line| line.strip_prefix("# vitrine-"));
     let notes = servers.notes.iter().map(ToString::to_string).collect();
-    [marks.collect::<Vec<_>>().join("; "), notes, servers.gaps().open.concat()]
+    [marks.collect::<Vec<_>>().join("; "), notes, servers.gaps().texts().concat()]
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn the_settings_of_autoheal_are_read() {
              redis:\n    image: redis:7.0\n    healthcheck: {{test: redis-cli -e ping}}\n    {lines}\n"
         );
         let servers = servers(&[("compose.yml", &compose)]);
-        let (conf, gaps) = (&servers.nodes[0].conf, servers.gaps().open.concat());
+        let (conf, gaps) = (&servers.nodes[0].conf, servers.gaps().texts().concat());
         assert!(conf.contains("then restart") == restarts && !conf.contains("start-period"), "{compose}");
         assert!(gaps.contains(words) && gaps.is_empty() == words.is_empty(), "{compose}{gaps}");
         assert_eq!(super::said(&servers).contains("own start"), variables.contains("START_PERIOD"));

@@ -3,9 +3,9 @@
 mod named;
 mod secrets;
 
-use crate::gaps::Gaps;
 use crate::incoming::{Brought, Incoming, Offer, Role, Servers, recognise};
 use crate::readiness::{for_first_start, is_forming};
+use vitrine_core::sim::model::Gaps;
 use vitrine_core::sim::{Scenario, World};
 use vitrine_kubernetes::manifest::{Value, read_objects};
 
@@ -94,7 +94,7 @@ fn a_job_that_fails_to_create_the_cluster_is_not_replaced() {
                [{name: it, image: redis, command: [sh, -c, 'redis-cli --cluster create redis-0.wrong:6379; echo done']}]}}}\n";
     let servers = open(&[&manifest(3, "args: [--cluster-enabled, 'yes']"), job].join("---\n"));
     assert!(servers.shards.is_empty());
-    assert!(servers.gaps().open[0].contains("`create` should create the cluster"));
+    assert!(servers.gaps().texts()[0].contains("`create` should create the cluster"));
 }
 
 #[test]
@@ -175,12 +175,12 @@ fn other_objects_are_left_out_and_a_proxy_is_a_gap() {
     assert_eq!(manifest_of(&servers), own);
     let notes = format!("{:?}", servers.notes);
     assert!(notes.contains("runs there: Pod `shop`.") && notes.contains("NetworkPolicies"), "{notes}");
-    assert!(matches!(&servers.gaps().open[..], [gap] if gap.contains("`front` is a proxy")));
+    assert!(matches!(&servers.gaps().texts()[..], [gap] if gap.contains("`front` is a proxy")));
 }
 
 #[test]
 fn a_server_that_only_its_own_pod_can_reach_is_a_gap() {
-    assert!(open(&manifest(1, "args: [--bind, 127.0.0.1]")).gaps().open[0].starts_with("redis-0: `bind`"));
+    assert!(open(&manifest(1, "args: [--bind, 127.0.0.1]")).gaps().texts()[0].starts_with("redis-0: `bind`"));
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn a_missing_start_script_is_named() {
 fn a_pod_that_never_starts_is_a_gap_with_its_last_message() {
     let servers = open(&manifest(2, "args: [--requirepas, Zq9secret]"));
     assert_eq!(roles(&servers), "redis-0: not running, redis-1: not running");
-    let gaps = servers.gaps().open.join("\n");
+    let gaps = servers.gaps().texts().join("\n");
     assert!(
         gaps.contains("redis-0 is not ready") && gaps.contains("`requirepas …`: Bad directive"),
         "{gaps}"
@@ -235,7 +235,7 @@ fn a_failing_init_container_is_quoted_and_its_pod_has_the_version_of_its_image()
     let init = "initContainers: [{name: init, image: busybox, command: [sh, -c, 'echo No seed; exit 3']}]";
     let text = manifest(2, "").replace("containers:", &format!("{init}\n      containers:"));
     let servers = open(&text.replace("redis:6.2", "redis:8.8"));
-    let gaps = servers.gaps().open.join("\n");
+    let gaps = servers.gaps().texts().join("\n");
     assert!(gaps.contains("(Init:CrashLoopBackOff). Last message: No seed."), "{gaps}");
     assert_eq!(World::new(servers.setup(1)).unwrap().version_phrase(), "Redis 8.8");
 }
@@ -261,10 +261,10 @@ fn what_a_script_lacks_is_a_gap_of_any_world_until_it_is_accepted() {
     let text = manifest(1, "command: [sh, -c, 'python3 tune.py; exec redis-server']");
     let gaps = |text: &str| {
         let scenario = Scenario::parse(&format!("vitrine 1\nkubernetes <<END\n{text}END\n")).unwrap();
-        Gaps::of(&start(scenario.world().unwrap()))
+        start(scenario.world().unwrap()).gaps()
     };
     let open = gaps(&text);
-    assert!(open.has_guessed_settings && open.open[0].contains("python3"), "{open:?}");
+    assert!(open.has_guessed_settings && open.open[0].text.contains("python3"), "{open:?}");
     assert_eq!(gaps(&format!("# vitrine: accept gaps\n{text}")).accepted, open.open);
 }
 
@@ -294,7 +294,7 @@ fn operator_resources_have_their_pods_and_a_gap() {
     );
     for gaps in all.iter().map(Servers::gaps) {
         assert!(
-            gaps.has_guessed_settings && matches!(&gaps.open[..], [gap] if gap.contains("repairs")),
+            gaps.has_guessed_settings && matches!(&gaps.texts()[..], [gap] if gap.contains("repairs")),
             "{gaps:?}"
         );
     }

@@ -3,7 +3,9 @@
 use super::{Subject, code};
 use crate::machine_state::{endless_sync, task};
 use crate::memory::Memory;
-use vitrine_core::sim::supervisor::{Health, LOG_PREFIX, SupervisorView};
+use vitrine_core::sim::model::Observation::Supervisor;
+use vitrine_core::sim::model::SupervisorEvent::{CheckFailed, Restarting, Unhealthy};
+use vitrine_core::sim::supervisor::{Health, SupervisorView};
 use vitrine_protocol::model::TaskKind;
 use vitrine_protocol::shared::words::{MODELED, bytes, clock_short, duration};
 
@@ -36,11 +38,11 @@ pub fn down(it: Subject<'_>, what: &str, since_us: u64) -> Option<String> {
 
 /// Returns the failed check that made a supervisor stop a process, or else the error that the process exited with, after a space.
 fn last_words(it: Subject<'_>, since_us: u64) -> String {
-    let log = || it.world.log_after(it.world.name_of_host(it.index), 0).rev();
-    let decisions = log().filter_map(|line| line.text.strip_prefix(LOG_PREFIX));
-    let mut of_this_run = decisions.take_while(|text| !text.starts_with("starting the process"));
-    if of_this_run.any(|text| text.ends_with("unhealthy, sending SIGTERM"))
-        && let Some((_, why)) = of_this_run.next().and_then(|text| text.split_once("): "))
+    let log = it.world.log_after(it.world.name_of_host(it.index), 0).rev();
+    let decisions = log.filter_map(|line| it.world.observation(it.index, line));
+    let mut of_this_run = decisions.take_while(|it| !matches!(it, Supervisor(Restarting { .. })));
+    if of_this_run.any(|it| *it == Supervisor(Unhealthy { is_stopped: true }))
+        && let Some(Supervisor(CheckFailed { output: why, .. })) = of_this_run.next()
     {
         return format!(" The last check failed with {}.{}", code(why), liveness_loop(why));
     }

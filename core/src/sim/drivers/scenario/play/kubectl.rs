@@ -112,7 +112,7 @@ impl Script {
     /// Judges the lines that have exited, and returns true if the script is refused. The next line in the shell erases the evidence.
     pub(super) fn judge_kubectl(&mut self, world: &World) -> bool {
         if let Some((step, gap)) = self.kubectl.last_step.zip(world.pods.shell_gap()) {
-            self.refuse_step(step, world.now_us(), gap.to_owned());
+            self.refuse_step(step, world.now_us(), gap.to_string());
             return true;
         }
         for (step, terminal) in std::mem::take(&mut self.kubectl.pending) {
