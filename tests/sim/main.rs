@@ -10,6 +10,8 @@ mod calls;
 mod check;
 mod common;
 mod conditions;
+#[cfg(not(target_arch = "wasm32"))]
+mod deployment;
 mod durability;
 mod fault_search;
 mod faults;

@@ -280,7 +280,7 @@ impl Plan {
         plan.describe_pods(world, layout);
         plan.manifest_gaps = world.manifest().map(|it| it.gaps.clone()).unwrap_or_default();
         plan.script_gaps = crate::pods::runtime_gaps(world);
-        plan.accepts_gaps = options.accepts_gaps || world.first_setup().accepts_gaps();
+        plan.accepts_gaps = options.accepts_gaps || world.deployment().accepts_gaps;
         plan.secrets = Secrets::of(world);
         plan
     }

@@ -11,7 +11,6 @@ use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Scope, World};
-use vitrine_core::version::Version;
 use vitrine_lab::layout::{Layout, config_of};
 use vitrine_lab::task::yield_now;
 
@@ -108,7 +107,7 @@ fn fingerprint(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
         );
     }
     // The installed version differs from the running one between an upgrade and the next restart.
-    let installed = Version::marked_in(&world.conf_on_disk(node));
+    let installed = world.installed_version(node);
     lines.push(format!("{:?} {installed:?}", world.version_of(&entry.name)));
     // Start scripts single out the first pod, and the kubelet treats each container as its template says.
     let is_first = world.pod_of(node).map(|pod| pod.name.ends_with("-0"));
@@ -117,7 +116,7 @@ fn fingerprint(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
             .workload_of(node)
             .map(|(workload, container)| format!("{} {container} {is_first:?}", workload.name)),
     );
-    lines.extend(world.startup_marks(node).into_iter().map(str::to_owned));
+    lines.extend(world.spec(node).restored.iter().map(|it| it.words().to_owned()));
     for view in world.sentinel_view(node).map(|view| view.masters).unwrap_or_default() {
         let numbers = (view.quorum, view.down_after_ms, view.replicas.len(), view.sentinels.len());
         lines.push(format!("{} {numbers:?}", view.name));

@@ -8,9 +8,8 @@ use std::collections::BTreeMap;
 use vitrine_core::sim::machine::{ALL_NODES, MachineChange};
 use vitrine_core::sim::model::{Gap, Gaps, Op};
 use vitrine_core::sim::scenario::{Scenario, TimedCommand};
-use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::Setup as Nodes;
-use vitrine_core::sim::{Life, World};
+use vitrine_core::sim::{Life, World, stored};
 use vitrine_core::version::Version;
 use vitrine_data::SECOND_US;
 use vitrine_files::incoming::{Found, Images, Offer, PageFile, Problem, Servers, recognise};
@@ -48,22 +47,23 @@ fn build(servers: &Servers, host: &dyn Host, remarks: &mut Remarks) -> Result<So
     let mut build = servers.build(1).map_err(|why| reworded(&why))?;
     while !build.step().map_err(|why| reworded(&why))?.finished {}
     let mut ready = build.finish();
-    remarks.secrets = Secrets::in_setup(&ready.setup);
     // The build has recorded the servers' gaps. Scenarios of this setup need those of the other files too.
-    remarks.gaps.record(&mut ready.setup);
+    ready.deployment.gaps.append(remarks.gaps.clone());
+    let mut setup = ready.setup();
+    remarks.secrets = Secrets::in_setup(&setup);
     remarks.gaps.append(servers.gaps());
     remarks.gaps.add_files(servers.nodes.iter().map(|node| node.conf.as_str()));
     let notes = ready.notes.iter().filter(|note| !servers.is_gap(note));
     remarks.notes.extend(notes.map(|note| reworded(note)));
     // TTLs need the real time. Without data, a fixed time makes every run the same.
     if !servers.keys().is_empty() {
-        ready.setup.wall_us = host.wall_us();
+        setup.wall_us = host.wall_us();
     }
     let zones = ready.zones.into_iter().filter_map(|action| match action {
         Op::Zone { zone, nodes } => Some((zone, nodes)),
         _ => None,
     });
-    Ok(Source::Servers { nodes: Box::new(ready.setup), images: ready.images, zones: zones.collect() })
+    Ok(Source::Servers { nodes: Box::new(setup), images: ready.images, zones: zones.collect() })
 }
 
 /// Runs a new world until its servers are ready, and flushes their disks as the page does.
@@ -213,7 +213,7 @@ impl Setup {
     /// Returns why a Sentinel rejects its file. The import removes the lines that other servers reject.
     pub fn refusal(&self) -> Option<String> {
         let Source::Servers { nodes, .. } = &self.source else { return None };
-        let is_sentinel = |at: usize| nodes.nodes[at].conf.starts_with(CONF_MARK);
+        let is_sentinel = |at: usize| stored::is_sentinel(&nodes.nodes[at].conf);
         (0..nodes.nodes.len()).find(|&at| is_sentinel(at))?;
         let world = World::new(Nodes { formation: None, ..(**nodes).clone() }).ok()?;
         (0..nodes.nodes.len()).zip(world.node_entries()).find_map(|(at, entry)| match entry.process {

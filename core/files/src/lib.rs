@@ -1,10 +1,8 @@
 //! Files in and out: what people bring to a cluster, and what they take away from it. Nothing here needs a browser.
 
-pub mod conf_mount;
 mod features;
 pub mod gaps;
 pub mod incoming;
-pub mod labels;
 pub mod login;
 pub mod outgoing;
 pub mod path;

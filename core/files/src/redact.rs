@@ -7,9 +7,7 @@ use vitrine_core::config::Config;
 use vitrine_core::sim::files::FileBody;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, Head};
-use vitrine_core::sim::sentinels::CONF_MARK;
-use vitrine_core::sim::{Scenario, World};
-use vitrine_core::version::Version;
+use vitrine_core::sim::{Scenario, World, stored};
 
 /// The options of a `sentinel` line.
 const SENTINEL_OPTIONS: &str = "monitor down-after-milliseconds failover-timeout parallel-syncs notification-script \
@@ -32,9 +30,9 @@ fn first_word(line: &str) -> Option<&str> {
 
 /// Removes the arguments of every line that Redis rejects. Such a line stays invalid.
 fn hide_in_conf(conf: &mut String) {
-    let parse = if conf.starts_with(CONF_MARK) { Config::parse_sentinel } else { Config::parse };
+    let parse = if stored::is_sentinel(conf) { Config::parse_sentinel } else { Config::parse };
     let is_valid = parse(conf).is_ok();
-    let mark = Version::marked_in(conf).unwrap_or_default().mark();
+    let mark = stored::version_line(stored::version(conf).unwrap_or_default());
     let lines = conf.lines().map(|line| {
         let redacted = redacted_line(line);
         let shown = match line.split_whitespace().collect::<Vec<_>>()[..] {

@@ -1,7 +1,7 @@
 //! The releases that image tags, packages, `INFO` and dumps name, and the version that simulates each.
 
-use crate::labels::Label;
 use std::fmt;
+use vitrine_core::sim::stored;
 use vitrine_core::version::Version;
 
 /// A larger first number is a date, a build number, or the 255 of a development build.
@@ -68,7 +68,12 @@ impl Release {
 
     /// Returns the real release that is recorded in a configuration.
     pub fn recorded_in(conf: &str) -> Option<Release> {
-        let (product, number) = Label::Release.read(conf)?.split_once(' ')?;
+        Release::named(stored::release(conf)?)
+    }
+
+    /// Parses a name such as `Redis 7.4`.
+    pub fn named(name: &str) -> Option<Release> {
+        let (product, number) = name.split_once(' ')?;
         Release::parse(product == "Valkey", number)
     }
 

@@ -5,7 +5,6 @@ use vitrine_core::sim::machine::{Machine, RestartPolicy, Size};
 use vitrine_core::sim::memory::MemoryEvent;
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::size::{SizeEstimate, SizeView};
-use vitrine_core::version::Version;
 use vitrine_data::numbers::{bytes, time};
 
 /// How long a new server may take to make its sample: this many steps of so many virtual microseconds.
@@ -77,13 +76,13 @@ pub fn overflow(world: &World, master: u32) -> Option<(String, u64)> {
 /// Returns the durations for a server that does not have its data in memory. Only a running server can estimate
 /// them, so this starts one with the same costs, disk and network.
 fn estimate(world: &World, node: u32, size: Size) -> Option<SizeEstimate> {
-    let (own, mut probe) = (world.conf_on_disk(node), world.setup().nodes[node as usize].clone());
-    let matters = |line: &&str| line.starts_with("repl-diskless-") || Version::name_in_mark(line).is_some();
-    probe.conf = own.lines().filter(matters).fold("save \"\"\n".to_owned(), |conf, line| conf + line + "\n");
-    let mut machine = Machine::default();
-    machine.size = Some(size);
-    probe.set_machine(&machine);
-    let setup = Setup { nodes: vec![probe], formation: None, start_us: 0, ..world.setup().clone() };
+    let (own, mut probe) = (world.conf_on_disk(node), world.spec(node).clone());
+    let lines = own.lines().filter(|line| line.starts_with("repl-diskless-"));
+    probe.conf = lines.fold("save \"\"\n".to_owned(), |conf, line| conf + line + "\n").into();
+    (probe.version, probe.machine) = (world.installed_version(node), Machine::default());
+    probe.machine.size = Some(size);
+    let setup =
+        Setup { nodes: vec![probe.to_setup()], formation: None, start_us: 0, ..world.setup().clone() };
     let mut world = World::new(setup).ok()?;
     (0..PROBE_STEPS).find_map(|_| {
         world.run_for(PROBE_STEP_US);

@@ -7,6 +7,7 @@ use crate::run::Run;
 use crate::run::application::is_running;
 use crate::shift::Shift;
 use vitrine_core::sim::machine::{MachineChange, MachinePart};
+use vitrine_core::sim::model::Restored;
 use vitrine_core::sim::process::LogLine;
 use vitrine_core::sim::scenario::expand;
 use vitrine_core::sim::setup::CONF_PATH;
@@ -77,7 +78,8 @@ fn facts(world: &World, node: u32, entry: &NodeEntry) -> Vec<(String, String)> {
         ("Next", world.supervisor_plan(node)),
         (
             "Set by the container at every start",
-            Some(world.startup_marks(node).join(", ")).filter(|it| !it.is_empty()),
+            Some(world.spec(node).restored.iter().map(Restored::words).collect::<Vec<_>>().join(", "))
+                .filter(|it| !it.is_empty()),
         ),
         ("Clock", Some(format!("{} UTC", time_of_day(entry.wall_us)))),
         ("Memory used", memory),

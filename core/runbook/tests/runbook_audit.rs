@@ -36,8 +36,8 @@ fn group(folder: &str) -> World {
     let mut build = Build::servers(&servers, 1).unwrap();
     while !build.step().unwrap().finished {}
     let ready = build.finish();
-    let wall_us = ready.setup.wall_us;
-    let mut world = World::restore(ready.setup, &ready.images, wall_us).unwrap();
+    let wall_us = ready.setup().wall_us;
+    let mut world = World::restore(ready.setup(), &ready.images, wall_us).unwrap();
     world.run_for(15_000_000);
     world
 }

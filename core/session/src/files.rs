@@ -238,7 +238,7 @@ impl FileImport {
                     // The nodes still have to load their files.
                     self.reads(Reading { makes: true, done: progress.total, total: progress.total });
                     let mut ready = making.build.finish();
-                    self.unused.record(&mut ready.setup);
+                    ready.deployment.gaps.append(self.unused.clone());
                     ready.notes.extend(making.login_hint.map(Note::Say));
                     let engine = world_of(ready, &making.from, making.remarks, self.wall_us);
                     self.made(making.id, engine.map(Box::new))
@@ -309,7 +309,7 @@ fn choice_of(plan: Plan) -> Choice {
 /// Creates the world whose nodes have these files. Its clocks show the real time, which determines when keys
 /// expire.
 fn world_of(ready: Ready, from: &str, remarks: Vec<String>, wall_us: u64) -> Result<Engine, String> {
-    let Ready { setup, images, notes, zones } = ready;
+    let (setup, Ready { images, notes, zones, .. }) = (ready.setup(), ready);
     let nodes = words::count(setup.nodes.len(), "node", "nodes");
     let login = (setup.nodes.iter())
         .find_map(|node| logins_in(&node.conf, |path| images.get(&node.name)?.get(path).cloned()).hint());

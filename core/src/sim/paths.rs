@@ -137,4 +137,4 @@ pub mod zones {
 }
 
 #[doc(hidden)]
-pub use crate::sim::compat::startup;
+pub use crate::sim::compat::stored;

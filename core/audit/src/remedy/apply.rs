@@ -6,12 +6,9 @@ use crate::names::{lines_with_names, with_address};
 use crate::{Diff, Fix, SECOND_US};
 use vitrine_core::config::lookup_in;
 use vitrine_core::config::text::{quote, split_args};
-use vitrine_core::sim::World;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::nodes::NewNode;
-use vitrine_core::sim::sentinels::CONF_MARK;
-use vitrine_core::sim::startup::ADOPTED;
-use vitrine_core::version::Version;
+use vitrine_core::sim::{World, stored};
 use vitrine_data::numbers::names;
 use vitrine_data::secrets::{Secret, secrets};
 use vitrine_files::login::logins_of;
@@ -104,8 +101,10 @@ pub fn new_sentinel(world: &World, master: u32, like: Option<u32>) -> Step<NewNo
     if like.is_none() {
         let (group, login) = (format!("group{master}"), logins_of(world, master).operator);
         let port = 26379 + if is_loopback(&entry.ip) { world.sentinels().count() } else { 0 };
-        let mut conf =
-            format!("{CONF_MARK}port {port}\nsentinel monitor {group} {} {} 2\n", entry.ip, entry.port);
+        let mut conf = stored::for_sentinel(&format!(
+            "port {port}\nsentinel monitor {group} {} {} 2\n",
+            entry.ip, entry.port
+        ));
         for (option, value) in
             [("down-after-milliseconds", "5000"), ("auth-user", &login.user), ("auth-pass", &login.password)]
         {
@@ -138,7 +137,7 @@ async fn set(lab: &mut Lab, node: u32, directive: &str, value: &str) -> Step<Lin
     let is_old = |line: &&str| {
         let line = line.to_ascii_lowercase();
         let name = line.split_whitespace().next().unwrap_or_default();
-        lookup_in(Version::marked_in(&before).unwrap_or_default(), name.as_bytes())
+        lookup_in(lab.world.installed_version(node).unwrap_or_default(), name.as_bytes())
             .is_some_and(|(found, _)| found.name == directive || found.alias == Some(directive))
             && !(is_limit && (line.contains("normal") || line.contains("pubsub")))
     };
@@ -175,8 +174,9 @@ async fn use_addresses(lab: &mut Lab, node: u32) -> Step<Lines> {
 async fn apply_edit(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
     let (node, lines) = edit_node(lab, edit).await?;
     // The user changes the container's source, so the next start keeps the fix.
-    if let Some(node) = node.filter(|&node| !lab.world.startup_marks(node).is_empty()) {
-        let conf = format!("{}\n{ADOPTED}\n", lab.world.conf_on_disk(node));
+    if let Some(node) = node.filter(|&node| !lab.world.spec(node).restored.is_empty()) {
+        let mut conf = lab.world.conf_on_disk(node) + "\n";
+        stored::adopt(&mut conf);
         lab.act(Op::WriteConf { node: lab.name(node), conf })?;
     }
     Ok((node, lines))

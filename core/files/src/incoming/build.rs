@@ -1,4 +1,4 @@
-//! From data or servers to a world: its [`Setup`], and the files on every node's disk.
+//! From data or servers to a world: its [`Deployment`], and the files on every node's disk.
 //!
 //! Data goes into the append-only files. A server with `appendonly yes` ignores a dump.rdb that lies there alone, and one without it would lose what is
 //! written after the last save; so a dump becomes the base of an append-only file, beside which the node writes on at once.
@@ -19,7 +19,7 @@ use std::io::Read;
 use vitrine_collections::OrdMap;
 use vitrine_core::config::{Config, VersionedConfig};
 use vitrine_core::rng::Rng;
-use vitrine_core::sim::model::Op;
+use vitrine_core::sim::model::{Deployment, Op};
 use vitrine_core::sim::setup::{NODES_MAX, NodeSetup, Setup};
 use vitrine_core::sim::world::IMAGE_LEN_MAX;
 use vitrine_core::store::HashSeed;
@@ -35,13 +35,22 @@ const NODE_TIMEOUT_MS: u32 = 5000;
 #[derive(Clone, Debug)]
 pub struct Ready {
     /// The nodes with their configuration.
-    pub setup: Setup,
+    pub deployment: Deployment,
+    /// The seed of the world.
+    pub seed: u64,
     /// What is on their disks.
     pub images: Images,
     /// What to tell.
     pub notes: Vec<Note>,
     /// The actions that put the nodes into their zones.
     pub zones: Vec<Op>,
+}
+
+impl Ready {
+    /// Returns the deployment in its stored form.
+    pub fn setup(&self) -> Setup {
+        self.deployment.to_setup(self.seed)
+    }
 }
 
 /// The world in the making. See [`Build::step`].
@@ -82,13 +91,14 @@ impl Build {
         };
         let products: Vec<_> = sets.iter().filter_map(KeySet::writer).collect();
         if let Some(chosen) = version::of_dumps(products.iter()) {
-            build.ready.setup.nodes.iter_mut().for_each(|node| node.set_version(chosen.version));
+            let version = Some(chosen.version).filter(|it| *it != Default::default());
+            build.ready.deployment.nodes.iter_mut().for_each(|node| node.version = version);
             build.ready.notes.push(Note::Say(chosen.note));
         }
         build.form(seed);
         match (choice.layout, sets) {
             (Layout::OneNode, [set]) => {
-                let node = build.ready.setup.nodes[0].clone();
+                let node = build.ready.deployment.nodes[0].to_setup();
                 build.place(&node, set)?;
             }
             _ => {
@@ -111,8 +121,9 @@ impl Build {
     /// There is none, or its data lacks parts.
     pub fn servers(servers: &Servers, seed: u64) -> Result<Build, Problem> {
         servers.check()?;
-        let mut build = Build::new(servers.setup(seed));
-        servers.gaps().record(&mut build.ready.setup);
+        let mut setup = servers.setup(seed);
+        setup.nodes.iter_mut().take(1).for_each(|node| servers.gaps().write(&mut node.conf));
+        let mut build = Build::new(setup.clone());
         let versions = servers.versions.iter().cloned().map(Note::Say);
         build.ready.notes = versions.chain(servers.notes.iter().cloned()).collect();
         let mut zones: OrdMap<String, Vec<String>> = OrdMap::new();
@@ -127,7 +138,7 @@ impl Build {
         // The slots of a cluster that is formed here are others than those of the one that the data is from.
         let is_new_cluster = !servers.formed && !servers.shards.is_empty();
         let mut sets = Vec::new();
-        for (server, node) in servers.nodes.iter().zip(&build.ready.setup.nodes.clone()) {
+        for (server, node) in servers.nodes.iter().zip(&setup.nodes) {
             for (path, bytes) in &server.files {
                 build.put(&server.name, path, bytes.clone());
             }
@@ -148,14 +159,14 @@ impl Build {
 
     fn spread(&mut self, sets: &[KeySet], report: &Report, choice: Choice) {
         self.total += sets.iter().map(KeySet::stored_len).sum::<u64>();
-        let spread = Spread::new(sets, report, choice, &self.ready.setup);
+        let spread = Spread::new(sets, report, choice, &self.ready.setup());
         self.tasks.push_back(BuildTask::Spread(Box::new(spread)));
     }
 
     /// Writes the nodes.conf of every node in the setup's cluster, so that the cluster is there at once.
     fn form(&mut self, seed: u64) {
-        let Some(formation) = self.ready.setup.formation.clone() else { return };
-        let topology = Topology::of(&self.ready.setup, &formation, &mut Rng::new(seed));
+        let Some(formation) = self.ready.deployment.formation.clone() else { return };
+        let topology = Topology::of(&self.ready.setup(), &formation, &mut Rng::new(seed));
         self.put_views(&topology);
     }
 
@@ -167,7 +178,8 @@ impl Build {
 
     /// A setup whose disks are empty.
     fn new(setup: Setup) -> Build {
-        let ready = Ready { setup, images: Images::new(), notes: Vec::new(), zones: Vec::new() };
+        let (deployment, seed) = (Deployment::of(&setup), setup.seed);
+        let ready = Ready { deployment, seed, images: Images::new(), notes: Vec::new(), zones: Vec::new() };
         Build { ready, tasks: VecDeque::new(), done: 0, total: 0 }
     }
 

@@ -11,7 +11,7 @@ use vitrine_core::config::Config;
 use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::setup::{CONF_PATH, shard_name};
-use vitrine_core::sim::{NodeSetup, World};
+use vitrine_core::sim::{NodeSetup, World, stored};
 use vitrine_core::version::Version;
 
 /// A change in the making. Its files are read step by step; then it is a list of actions.
@@ -67,8 +67,8 @@ impl Change {
         let needs_default_mark = !servers.versions.is_empty() && world.versions() != [Version::default()];
         for server in &servers.nodes {
             let mut conf = server.conf.clone();
-            if needs_default_mark && Version::marked_in(&conf).is_none() {
-                conf = format!("{}\n{}\n", conf.trim_end(), Version::default().mark());
+            if needs_default_mark && stored::version(&conf).is_none() {
+                conf = format!("{}\n{}\n", conf.trim_end(), stored::version_line(Version::default()));
             }
             if before.is_empty() {
                 servers.gaps().write(&mut conf);

@@ -17,7 +17,7 @@ use vitrine_core::config::text::{glob_matches, quote, split_args};
 use vitrine_core::config::{Config, ConfigError, SENTINEL_PORT, lookup, lookup_in};
 use vitrine_core::host::Now;
 use vitrine_core::node::{Node, NodeOptions};
-use vitrine_core::sim::sentinels::CONF_MARK;
+use vitrine_core::sim::stored;
 use vitrine_core::version::{Behavior, Version};
 
 /// How deep files may include one another, and how long they may get together.
@@ -54,7 +54,7 @@ impl Conf {
 
     /// Whether it is a Sentinel's.
     pub fn is_sentinel(&self) -> bool {
-        self.text.starts_with(CONF_MARK)
+        stored::is_sentinel(&self.text)
     }
 
     /// What some lines say by themselves, in a file of its kind.
@@ -74,7 +74,7 @@ impl Conf {
 }
 
 fn parse(text: &str) -> Result<Config, ConfigError> {
-    if text.starts_with(CONF_MARK) { Config::parse_sentinel(text) } else { Config::parse(text) }
+    if stored::is_sentinel(text) { Config::parse_sentinel(text) } else { Config::parse(text) }
 }
 
 /// What the text of a [`Conf`] says.
@@ -119,8 +119,8 @@ pub(super) fn read(text: &str, path: &str, found: &[Found], chosen: &Chosen) -> 
 
 /// Reads a brought sentinel.conf.
 pub(super) fn read_sentinel(text: &str, path: &str, found: &[Found], chosen: &Chosen) -> Conf {
-    let conf = Conf { text: CONF_MARK.to_owned(), chosen: chosen.clone(), ..Conf::default() };
-    read_into(conf, text.strip_prefix(CONF_MARK).unwrap_or(text), path, found)
+    let conf = Conf { text: stored::for_sentinel(""), chosen: chosen.clone(), ..Conf::default() };
+    read_into(conf, stored::without_program(text), path, found)
 }
 
 fn read_into(mut conf: Conf, text: &str, path: &str, found: &[Found]) -> Conf {
@@ -194,8 +194,8 @@ impl ConfReader<'_> {
             // Word processors and web pages leave spaces that only look like one.
             let raw = raw.replace(['\u{a0}', '\u{feff}', '\0'], " ");
             let line = raw.trim();
-            if let Some(name) = Version::name_in_mark(line) {
-                if let Err(why) = name.parse::<Version>() {
+            if let Some(version) = stored::version_of_line(line) {
+                if let Err(why) = version {
                     self.conf.notes.push(Note::LineLeftOut {
                         line: index as u32 + 1,
                         text: line.to_owned(),

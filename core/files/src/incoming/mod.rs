@@ -9,7 +9,7 @@
 //!                                                   │ Survey: keys by type, what it needs (step by step)       │
 //!                                                   └─ Choice: one node, or N shards ──→ Build ←───────────────┘
 //!                                                                                          │ step by step
-//!                                                                             Ready { setup, images, notes }
+//!                                                                             Ready { deployment, images, notes }
 //! ```
 //!
 //! A [`Change`] takes the same files into a world that runs already.

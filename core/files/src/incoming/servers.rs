@@ -18,8 +18,8 @@ use vitrine_core::config::Config;
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::sim::form::{Formation, Shard};
 use vitrine_core::sim::model::{Gap, GapKind, Gaps};
-use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::{NAME_LEN_MAX, NODES_MAX, NodeSetup, Setup};
+use vitrine_core::sim::stored;
 
 /// What a server is to the others.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -90,7 +90,7 @@ pub struct Server {
 impl Server {
     /// Whether it is a Sentinel.
     pub fn is_sentinel(&self) -> bool {
-        self.conf.starts_with(CONF_MARK)
+        stored::is_sentinel(&self.conf)
     }
 
     /// The value of the last line with a directive, also if that is left out here.

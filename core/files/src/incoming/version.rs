@@ -8,10 +8,10 @@ use super::recognise::{Found, Incoming, Kind, read_text};
 use super::servers::{Role, Server};
 use super::survey::Product;
 use super::words;
-use crate::labels::Label;
 use crate::release::Release;
 use vitrine_collections::OrdSet;
 use vitrine_core::config::lookup_in;
+use vitrine_core::sim::stored;
 use vitrine_core::version::Version;
 
 /// A version, and how it was chosen.
@@ -44,8 +44,8 @@ impl Chosen {
     }
 
     /// Chooses the version that the mark in a configuration names.
-    pub fn marked_in(conf: &str) -> Option<Chosen> {
-        let version = Version::marked_in(conf)?;
+    pub fn named_in(conf: &str) -> Option<Chosen> {
+        let version = stored::version(conf)?;
         Some(Chosen { version, note: format!("A configuration names {version}."), ..Chosen::default() })
     }
 
@@ -59,8 +59,8 @@ impl Chosen {
     /// Applies the mark in a node's configuration. An exported file keeps its mark when its real server is upgraded, so
     /// a conflict with the release that other files name is reported, and an exact release wins it.
     pub fn with_mark_in(self, conf: &str) -> Chosen {
-        let Some(marked) = Chosen::marked_in(conf).filter(|_| !self.is_forced) else { return self };
-        let (mark, is_conflict) = (marked.version.mark(), marked.version != self.version);
+        let Some(marked) = Chosen::named_in(conf).filter(|_| !self.is_forced) else { return self };
+        let (mark, is_conflict) = (stored::version_line(marked.version), marked.version != self.version);
         match self.release.filter(|_| is_conflict) {
             Some(_) if self.is_exact => {
                 Chosen { note: format!("{} The line `{mark}` is ignored.", self.note), ..self }
@@ -85,27 +85,27 @@ impl Chosen {
     /// Records the real release in a configuration, if it is not the simulated one or replaces an earlier record.
     pub fn record_release(&self, conf: &mut String) {
         let named = self.release.filter(|it| it.major.is_some());
-        if let Some(release) = named.filter(|it| !it.is_simulated() || Label::Release.read(conf).is_some()) {
-            Label::Release.write(conf, &release.to_string());
+        if let Some(release) = named.filter(|it| !it.is_simulated() || stored::release(conf).is_some()) {
+            stored::write_release(conf, &release.to_string());
         }
     }
 
     /// Returns the line that gives a configuration this version. The default version needs none.
     pub fn mark_line(&self) -> String {
-        if self.is_forced { self.version.mark() + "\n" } else { mark_line(self.version) }
+        if self.is_forced { stored::version_line(self.version) + "\n" } else { mark_line(self.version) }
     }
 }
 
 /// Returns the line that gives a configuration a version. The default version needs none.
 pub(super) fn mark_line(version: Version) -> String {
-    if version == Version::default() { String::new() } else { version.mark() + "\n" }
+    if version == Version::default() { String::new() } else { stored::version_line(version) + "\n" }
 }
 
 /// Returns a gap if a full sync between two servers works only in the simulator. A failover can reverse their roles.
 pub(super) fn sync_gap(servers: &[Server]) -> Option<String> {
     let mut releases: Vec<(Release, &str)> = Vec::new();
     for server in servers.iter().filter(|it| it.role != Role::Alone && !it.is_sentinel()) {
-        let version = Version::marked_in(&server.conf).unwrap_or_default();
+        let version = stored::version(&server.conf).unwrap_or_default();
         let recorded = Release::recorded_in(&server.conf).filter(|it| it.version() == version);
         let release = recorded.unwrap_or_else(|| Release::of_version(version));
         if releases.iter().all(|it| it.0 != release) {
@@ -160,7 +160,7 @@ pub(super) fn of_files(found: &[Found]) -> Chosen {
     for Found { file, kind } in found {
         let is_text = matches!(kind, Kind::RedisConf | Kind::SentinelConf | Kind::Output);
         let Some((text, _)) = is_text.then(|| read_text(file).ok()).flatten() else { continue };
-        marked = marked.or_else(|| Chosen::marked_in(&text));
+        marked = marked.or_else(|| Chosen::named_in(&text));
         let field = |name: &str| text.split_once(&format!("{name}:")).map(|(_, value)| value);
         info = info.or_else(|| Chosen::of_info(field).filter(|_| *kind == Kind::Output));
         directives.extend(newer_directives(&text));

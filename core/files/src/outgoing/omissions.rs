@@ -2,10 +2,9 @@
 
 use super::server::Server;
 use crate::gaps::ACCEPT;
-use crate::labels::Label;
 use crate::release::Release;
-use vitrine_core::sim::World;
 use vitrine_core::sim::model::{Gap, GapKind};
+use vitrine_core::sim::{World, stored};
 use vitrine_data::numbers::names;
 
 /// Records a world's gaps in the first server's configuration. Returns a remark for each omission.
@@ -23,7 +22,7 @@ pub fn record(world: &World, servers: &mut [Server]) -> Vec<String> {
     if !gaps.open.is_empty() {
         remarks.push("The simulated setup has gaps. The first server's configuration lists them.".to_owned());
     }
-    let returning = named(&|node| !world.startup_marks(node).is_empty()).map(|nodes| {
+    let returning = named(&|node| !world.spec(node).restored.is_empty()).map(|nodes| {
         format!("The containers of {nodes} restore settings at every start. The exported servers do not.")
     });
     gaps.open.extend(returning.iter().map(Gap::omitted));
@@ -34,13 +33,13 @@ pub fn record(world: &World, servers: &mut [Server]) -> Vec<String> {
     remarks.extend(returning);
     // A configuration that was replaced during the run lacks the real release, which the setup still has.
     let release = |node: u32| {
-        let named = Release::recorded_in(&world.setup().nodes[node as usize].conf)?;
+        let named = Release::named(world.spec(node).release.as_ref()?)?;
         (!named.is_simulated() && Some(named.version()) == world.version_of(world.name_of_host(node)))
             .then_some(named)
     };
     for (server, (node, _)) in servers.iter_mut().zip(world.present_nodes().iter()) {
-        if let Some(named) = release(*node).filter(|_| Label::Release.read(&server.conf).is_none()) {
-            Label::Release.write(&mut server.conf, &named.to_string());
+        if let Some(named) = release(*node).filter(|_| stored::release(&server.conf).is_none()) {
+            stored::write_release(&mut server.conf, &named.to_string());
         }
     }
     remarks.extend(named(&|node| release(node).is_some()).map(|nodes| {

@@ -2,7 +2,7 @@
 
 use vitrine_core::config::lookup;
 use vitrine_core::config::text::split_args;
-use vitrine_core::sim::model::Gaps;
+use vitrine_core::sim::stored;
 
 /// Lines about the machine, which is another one now.
 const MACHINE: [&str; 26] = [
@@ -50,7 +50,8 @@ pub struct Changes {
 /// The text with these changes. Lines that need files which are not there (certificates, modules) become comments.
 pub fn changed(text: &str, changes: &Changes) -> String {
     let mut out: String = changes.first.iter().map(|line| format!("{line}\n")).collect();
-    for line in text.lines().filter(|line| !Gaps::is_marked(line) && !crate::labels::is_of_compose(line)) {
+    for line in text.lines().filter(|line| !stored::is_of_gaps_or_start(line) && !stored::is_of_compose(line))
+    {
         let name = name_of(line);
         let name = name.as_str();
         if MACHINE.contains(&name)

@@ -4,9 +4,8 @@ use super::place::Place;
 use super::redis_conf::{Changes, changed};
 use vitrine_core::config::Config;
 use vitrine_core::config::text::{quote, split_args};
-use vitrine_core::sim::World;
-use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::sim::{World, stored};
 
 /// The file of a Sentinel.
 pub struct SentinelConf {
@@ -22,7 +21,7 @@ pub fn of(world: &World, place: &Place, index: usize, first: Vec<String>) -> Sen
     let name = &world.setup().nodes[index].name;
     let read =
         |path: &str| String::from_utf8_lossy(&world.read_file(name, path).unwrap_or_default()).into_owned();
-    let mut text = read(CONF_PATH).replacen(CONF_MARK, "", 1);
+    let mut text = stored::without_program(&read(CONF_PATH)).to_owned();
     let config = Config::parse_sentinel(&text).unwrap_or_default();
     // In one file, a new password can take the place of the default user.
     if !config.aclfile.is_empty() {

@@ -10,10 +10,10 @@ use vitrine_core::config::Config;
 use vitrine_core::config::text::quote;
 use vitrine_core::persist::aof::manifest::Manifest;
 use vitrine_core::persist::file::Source;
-use vitrine_core::sim::World;
 use vitrine_core::sim::handover::Handover;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::{Life, ProgramKind};
+use vitrine_core::sim::{World, stored};
 use vitrine_core::version::Version;
 
 /// The names that a server gives its files by itself.
@@ -239,8 +239,8 @@ impl Server {
 
     /// Names its version in its configuration. Without that, an import would give it the version of the others.
     pub fn name_version(&mut self) {
-        if Version::marked_in(&self.conf).is_none() {
-            self.conf += &(self.version.mark() + "\n");
+        if stored::version(&self.conf).is_none() {
+            self.conf += &(stored::version_line(self.version) + "\n");
         }
     }
 

@@ -166,7 +166,7 @@ fn gaps_and_releases_survive_changes_of_the_file_an_export_and_an_import() {
     use crate::incoming::{Brought, Offer, recognise};
     for change in ["one> CONFIG REWRITE\nexpect ok", "restart one conf \"port 7001\""] {
         let world = world(&format!("{LABELED}{change}\nrun for 1s\n"));
-        assert_eq!(crate::labels::Label::Container.of(&world, 0), Some("shop_kv"));
+        assert_eq!(world.spec(0).container.name.as_deref(), Some("shop_kv"));
         let files = unpacked(&real_servers(&world, &Place::default(), WALL_US).unwrap());
         let conf = text(&files, "one/redis.conf");
         // The exported Compose file names its containers differently.

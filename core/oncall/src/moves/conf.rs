@@ -1,8 +1,8 @@
 //! `edit-conf`, which changes one directive in a configuration file, as sed would.
 
 use vitrine_core::config::text::split_args;
-use vitrine_core::sim::model::Op;
-use vitrine_core::sim::{World, marks, startup};
+use vitrine_core::sim::model::{Op, Restored};
+use vitrine_core::sim::{World, marks, stored};
 
 const SYNTAX: &str = "Write it as in `:edit-conf A1 \"maxmemory 2gb\"`.";
 
@@ -27,19 +27,24 @@ fn with_directive(conf: &str, directive: &str) -> String {
     lines.join("\n") + "\n"
 }
 
+/// Returns the directives that a container sets at every start.
+fn arguments(world: &World, node: u32) -> impl Iterator<Item = &str> {
+    world.spec(node).restored.iter().filter_map(Restored::directive)
+}
+
 /// Makes a written file replace a container's arguments, if it changes one. Otherwise the next start would undo that.
 pub fn adopt_changed_arguments(world: &World, node: &str, conf: &mut String) {
     let Some(index) = world.node_index(node) else { return };
-    let lines = |conf: &str, mark: &str| -> Vec<String> {
+    let lines = |conf: &str, name: &str| -> Vec<String> {
         conf.lines()
-            .filter(|line| subject(line).first() == subject(mark).first())
+            .filter(|line| subject(line).first() == subject(name).first())
             .map(str::to_owned)
             .collect()
     };
     let before = world.conf_on_disk(index);
-    let is_changed = world.startup_marks(index).iter().any(|mark| lines(&before, mark) != lines(conf, mark));
-    if is_changed && !conf.contains(startup::ADOPTED) {
-        conf.extend([if conf.ends_with('\n') { "" } else { "\n" }, startup::ADOPTED, "\n"]);
+    let is_changed = arguments(world, index).any(|name| lines(&before, name) != lines(conf, name));
+    if is_changed && !stored::is_adopted(conf) {
+        stored::adopt(conf);
     }
 }
 
@@ -54,8 +59,8 @@ pub fn edit(world: &World, words: &str) -> Result<Op, String> {
     };
     let mut conf = with_directive(&marks::strip(&world.conf_on_disk(index)), &directive);
     // Otherwise a container's argument would undo the edit at the next start.
-    if world.startup_marks(index).iter().any(|mark| subject(mark).first() == subject(&directive).first()) {
-        conf.extend([startup::ADOPTED, "\n"]);
+    if arguments(world, index).any(|name| subject(name).first() == subject(&directive).first()) {
+        stored::adopt(&mut conf);
     }
     Ok(Op::WriteConf { node: node.to_owned(), conf })
 }

@@ -5,7 +5,7 @@ use crate::run::Run;
 use vitrine_core::sim::files::FileBody;
 use vitrine_core::sim::machine::{ALL_NODES, MachineChange, MachinePart};
 use vitrine_core::sim::model::{FaultKind, Op};
-use vitrine_core::sim::{Scope, World, marks, startup};
+use vitrine_core::sim::{Scope, World, stored};
 use vitrine_protocol::on_call::incident::Resource;
 
 pub const NOT_AN_OPERATOR: &str = "An operator cannot do that. `:help` lists your commands.";
@@ -84,10 +84,7 @@ pub fn check(run: &Run, mut action: Op) -> Result<Op, String> {
         _ => None,
     };
     // Such a comment would change the host, or the size of the data.
-    let is_forbidden = |line: &str| {
-        marks::is_mark(line) && !line.starts_with("# vitrine-version:") && line != startup::ADOPTED
-    };
-    if conf.is_some_and(|conf| conf.lines().any(is_forbidden)) {
+    if conf.is_some_and(|conf| stored::changes_host(conf)) {
         return Err(
             "Remove the comment that starts with `# vitrine`. Use `:host` or `:supervise` instead.".into()
         );

@@ -6,8 +6,8 @@ use crate::verdict::finding;
 use crate::{Level, SECOND_US, Topic};
 use std::net::IpAddr;
 use vitrine_collections::OrdMap;
+use vitrine_core::sim::model::NodeSpec;
 use vitrine_core::sim::world::World;
-use vitrine_files::labels::{Label, RESOLVES_ONCE};
 use vitrine_lab::scale::machine;
 
 /// Sentinels look up the name of a server that is down once a second, so a shorter stop goes unnoticed.
@@ -23,10 +23,6 @@ pub struct Containers {
     stops: OrdMap<u32, (u64, u32)>,
 }
 
-fn is_of_compose(world: &World, node: u32) -> bool {
-    Label::Image.of(world, node).or(Label::File.of(world, node)).is_some()
-}
-
 /// Returns whether a Sentinel knows a node by a name, and resolves that at every reconnect.
 fn is_monitored_by_name(world: &World, node: u32) -> bool {
     let is_name = |host: &str, port: u16| {
@@ -39,10 +35,9 @@ fn is_monitored_by_name(world: &World, node: u32) -> bool {
             if verb.eq_ignore_ascii_case("monitor") && port.parse().is_ok_and(|port| is_name(host, port)))
     };
     world.sentinels().filter(|&at| world.sentinel_node(at).is_some()).any(|at| {
-        let conf = world.setup().nodes.get(at as usize).map_or("", |it| it.conf.as_str());
-        let resolves_once = RESOLVES_ONCE.iter().any(|it| conf.contains(it));
+        let NodeSpec { conf, container, .. } = world.spec(at);
         let masters = world.sentinel_view(at).map(|view| view.masters).unwrap_or_default();
-        !resolves_once
+        container.resolves_once.is_none()
             && (conf.lines().any(monitors) || masters.iter().any(|it| is_name(&it.address.0, it.address.1)))
     })
 }
@@ -53,7 +48,8 @@ impl Rehearsal {
         for node in 0..self.judge.nodes.len() as u32 {
             let world = &self.experiment.world;
             let Some(check) = machine(world, node).supervisor.and_then(|it| it.check) else { continue };
-            let minds_login = !check.accepts_errors || (check.logs_in && is_of_compose(world, node));
+            let minds_login =
+                !check.accepts_errors || (check.logs_in && world.spec(node).container.is_of_compose());
             let server = world.node_at(node).or(world.sentinel_node(node));
             let Some(server) = server.filter(|_| minds_login) else { continue };
             let (step, state) = (self.last_step(), &mut self.judge.containers);
@@ -102,7 +98,7 @@ impl Rehearsal {
     pub(super) fn track_container(&mut self, node: u32, has_process: bool) {
         if has_process {
             self.report_lost_name(node);
-        } else if is_of_compose(&self.world, node) && is_monitored_by_name(&self.world, node) {
+        } else if self.world.spec(node).container.is_of_compose() && is_monitored_by_name(&self.world, node) {
             let stop = (self.now_us(), self.last_step().1);
             self.judge.containers.stops.entry(node).or_insert(stop);
         }

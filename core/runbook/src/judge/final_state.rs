@@ -12,7 +12,7 @@ use vitrine_collections::OrdMap;
 use vitrine_core::config::VersionedConfig;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::setup::CONF_PATH;
-use vitrine_core::version::{Behavior, Version};
+use vitrine_core::version::Behavior;
 use vitrine_lab::health;
 
 /// The maximum number of nodes whose cluster view is read. With a thousand nodes, all views together have a
@@ -404,7 +404,7 @@ impl Rehearsal {
             let runs = self.judge.node(node).is_some_and(|state| state.is_running() && state.is_data_node);
             let includes = text.lines().any(|line| line.trim_start().starts_with("include"));
             if runs && !includes && VersionedConfig::parse(&text).is_err() {
-                let version = Version::marked_in(&text).unwrap_or_default();
+                let version = self.world.installed_version(node).unwrap_or_default();
                 let text =
                     format!("{version} rejects the new redis.conf of {NODE_NAMES}, so the next start fails.");
                 let advice = "Fix this file now. To see the reason, add a restart and check again.";

@@ -5,8 +5,8 @@ use crate::verdict::finding;
 use crate::{Finding, Level, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::command_table::{Resolved, flags, resolve_any};
+use vitrine_core::sim::model::NodeSpec;
 use vitrine_core::version::Version;
-use vitrine_files::labels::Label;
 use vitrine_files::release::Release;
 
 /// What a replica logs after a full sync.
@@ -22,19 +22,19 @@ pub(super) struct Releases {
     searched_us: u64,
 }
 
-/// Returns the release that an imported configuration records. Only its image has the patch level.
-fn named_in(conf: &str) -> Option<Release> {
-    let recorded = Release::recorded_in(conf);
-    let own = recorded.unwrap_or_else(|| Release::of_version(Version::marked_in(conf).unwrap_or_default()));
-    let image = Label::Image.read(conf).and_then(Release::of_image);
+/// Returns the release that the import has recorded. Only its image has the patch level.
+fn named_in(node: &NodeSpec) -> Option<Release> {
+    let recorded = node.release.as_deref().and_then(Release::named);
+    let own = recorded.unwrap_or_else(|| Release::of_version(node.version.unwrap_or_default()));
+    let image = node.container.image.as_deref().and_then(Release::of_image);
     image.filter(|it| (it.is_valkey, it.series()) == (own.is_valkey, own.series())).or(recorded)
 }
 
 impl Rehearsal {
     /// Reads the releases that the opened files named.
     pub(super) fn begin_releases(&mut self) {
-        let nodes = (0u32..).zip(&self.world.setup().nodes);
-        let by_node = nodes.filter_map(|(node, it)| Some((node, named_in(&it.conf)?))).collect();
+        let nodes = (0u32..).zip(&self.world.deployment().nodes);
+        let by_node = nodes.filter_map(|(node, it)| Some((node, named_in(it)?))).collect();
         self.judge.releases = Releases { by_node, searched_us: self.now_us(), ..Releases::default() };
     }
 
@@ -153,7 +153,7 @@ impl Rehearsal {
     pub fn check_directives(&mut self, node: u32) {
         if self.judge.releases.changes.contains_key(&node) || self.judge.edits.contains_key(&node) {
             let conf = self.world.conf_on_disk(node);
-            let release = self.release_of(node, Version::marked_in(&conf).unwrap_or_default());
+            let release = self.release_of(node, self.world.installed_version(node).unwrap_or_default());
             self.report_missing(node, release, release.missing_in_conf(&conf));
         }
     }

@@ -8,7 +8,6 @@ use crate::{Finding, Level, SECOND_US, Topic};
 use vitrine_core::command_table::{lookup_full_in, lookup_in};
 use vitrine_core::config;
 use vitrine_core::sim::Life;
-use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::version::{Behavior, Version};
 
@@ -145,9 +144,8 @@ impl Rehearsal {
         let others: Vec<Version> =
             Version::ALL.iter().copied().filter(|&other| accepts(other, words)).collect();
         let example = others.last()?.name();
-        let conf = self.world.read_file(&name, CONF_PATH).unwrap_or_default();
-        // Without a mark, the version may be only the default, and the real servers may have the command.
-        let is_named = Version::marked_in(&String::from_utf8_lossy(&conf)).is_some();
+        // If the version is only the default, the real servers may have the command.
+        let is_named = self.world.installed_version(node).is_some();
         let (level, topic) =
             if is_named { (Level::Error, Topic::Reply) } else { (Level::Unchecked, Topic::Unchecked) };
         let text = format!(

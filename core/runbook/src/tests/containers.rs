@@ -19,7 +19,7 @@ fn world_of_files(files: Vec<Brought>) -> World {
     let mut build = Build::servers(servers, 1).unwrap();
     while !build.step().unwrap().finished {}
     let ready = build.finish();
-    World::restore(ready.setup.clone(), &ready.images, ready.setup.wall_us).unwrap()
+    World::restore(ready.setup(), &ready.images, ready.setup().wall_us).unwrap()
 }
 
 const GUARDED: &str = "docker ps --format '{{.Names}}' | grep -qx shop_kv || exit 1\ndocker restart shop_kv";

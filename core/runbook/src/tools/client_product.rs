@@ -3,7 +3,6 @@
 use crate::Run;
 use crate::shell::Shell;
 use vitrine_core::version::Version;
-use vitrine_files::conf_mount::ConfMount;
 use vitrine_files::release::is_valkey;
 
 /// valkey-cli's aliases, each with the option of redis-cli.
@@ -44,9 +43,7 @@ impl Shell {
         }
         let world = &self.rehearsal.world;
         let installed = |node: u32| Product::of(self.installed(node));
-        let first = |node: u32| {
-            Product::of(Version::marked_in(&world.setup().nodes[node as usize].conf).unwrap_or_default())
-        };
+        let first = |node: u32| Product::of(world.spec(node).version.unwrap_or_default());
         // A host may keep the old product's tools after a switch.
         let has_both = |node: u32| self.has_other_product(node) || first(node) != installed(node);
         let mut all = 0..world.setup().nodes.len() as u32;
@@ -60,7 +57,7 @@ impl Shell {
                 let own = installed(place.nodes[0]);
                 // The image of a container says nothing about its host.
                 let is_clear = |&node: &u32| {
-                    installed(node) == own && !has_both(node) && ConfMount::of(world, node).is_none()
+                    installed(node) == own && !has_both(node) && world.spec(node).container.conf.is_none()
                 };
                 if place.nodes.iter().all(is_clear) { own } else { Product::Unknown }
             }

@@ -2,7 +2,7 @@
 
 use crate::shell::Shell;
 use crate::words::{clipped, file_name};
-use vitrine_files::labels::Label;
+use vitrine_core::sim::model::Platform;
 use vitrine_files::word_list::is_in;
 use vitrine_shell::options::Options;
 
@@ -24,9 +24,9 @@ impl Shell {
     /// name does.
     fn is_opened_file(&self, path: &str) -> bool {
         let (world, name) = (&self.rehearsal.world, file_name(path));
-        match Label::File.of(world, 0) {
+        match world.spec(0).container.file.as_deref() {
             Some(opened) => opened == name,
-            None => Label::Image.of(world, 0).is_none() && is_in(USUAL_FILES, name),
+            None => world.deployment().platform != Platform::Compose && is_in(USUAL_FILES, name),
         }
     }
 

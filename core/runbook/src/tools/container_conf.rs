@@ -5,8 +5,7 @@ use crate::shell::Shell;
 use crate::words::clipped;
 use crate::{Level, Run, Topic};
 use vitrine_core::sim::marks;
-use vitrine_core::sim::model::Op;
-use vitrine_files::conf_mount::{ConfMount, Storage};
+use vitrine_core::sim::model::{ConfMount, Op, Storage};
 
 const MOUNT_IT: &str = "Mount the file's folder from the host, and edit the file there.";
 
@@ -23,7 +22,7 @@ impl Shell {
     /// Handles a program that replaces a file instead of writing into it. Returns its status if that fails.
     pub(super) fn replace_conf(&mut self, program: &str, at: &Location, status: i32) -> Run<Option<i32>> {
         let Some(node) = at.is_conf().then(|| self.node_of(at)).transpose()? else { return Ok(None) };
-        let Some(mount) = ConfMount::of(&self.rehearsal.world, node) else { return Ok(None) };
+        let Some(mount) = self.rehearsal.world.spec(node).container.conf.clone() else { return Ok(None) };
         if !is_in_container(at) {
             let entry = self.rehearsal.world.node_entry(node).filter(|it| it.process.has_process());
             self.files
@@ -59,7 +58,7 @@ impl Shell {
     pub(super) fn check_conf_write(&mut self, at: &Location, node: u32) -> Run<()> {
         self.refuse_old_inode(at, node)?;
         let (name, is_inside) = (self.rehearsal.name(node), is_in_container(at));
-        let Some(mount) = ConfMount::of(&self.rehearsal.world, node) else {
+        let Some(mount) = self.rehearsal.world.spec(node).container.conf.clone() else {
             if is_inside {
                 self.rehearsal.mark_unchecked(
                     "Whether a container can change its configuration file, and keeps the change, depends on its mounts. Open your Compose file first, or edit the file on the host.",
@@ -98,7 +97,7 @@ impl Shell {
     pub(super) fn discard_layers(&mut self, nodes: &[u32]) -> Run<()> {
         for &node in nodes {
             let world = &self.rehearsal.world;
-            if ConfMount::of(world, node).is_none_or(|mount| mount.storage != Storage::Layer) {
+            if world.spec(node).container.conf.as_ref().is_none_or(|mount| mount.storage != Storage::Layer) {
                 continue;
             }
             let conf = marks::strip(&world.setup().nodes[node as usize].conf);

@@ -1,7 +1,7 @@
 //! `docker` and `docker compose`. Each node is a container.
 
 use super::client_product::Product;
-use super::hosts::Place;
+use super::hosts::{Place, containers_where};
 use super::remote::{Attached, Remote};
 use super::supervisors::Grace;
 use super::upgrades::RUN_VALUED;
@@ -12,7 +12,6 @@ use vitrine_core::sim::supervisor::{Health, SupervisorView};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Life, World};
 use vitrine_core::version::Version;
-use vitrine_files::labels::Label;
 use vitrine_files::login::hash_of;
 use vitrine_files::release::{Release, image_of};
 use vitrine_shell::boxed;
@@ -134,7 +133,8 @@ impl Shell {
         };
         let entered =
             || given.iter().find(|it| *it.1 == entry.name && is_container(it.0)).map(|it| &it.0[..]);
-        let name = Label::Container.of(world, node).or_else(entered).unwrap_or(&entry.name).to_owned();
+        let name =
+            world.spec(node).container.name.as_deref().or_else(entered).unwrap_or(&entry.name).to_owned();
         Some(Container {
             supervisor: world.supervisor_view(&entry.name),
             version: world.version_of(&entry.name)?,
@@ -151,9 +151,11 @@ impl Shell {
         }
         Ok(names
             .iter()
-            .map(|name| match Label::Service.nodes(&self.rehearsal.world, name) {
-                scaled if is_compose && !scaled.is_empty() => Ok(scaled),
-                _ => Ok(self.container(name)?.nodes),
+            .map(|name| {
+                match containers_where(&self.rehearsal.world, |it| it.service.as_ref() == Some(name)) {
+                    scaled if is_compose && !scaled.is_empty() => Ok(scaled),
+                    _ => Ok(self.container(name)?.nodes),
+                }
             })
             .collect::<Result<Vec<_>, String>>()?
             .concat())

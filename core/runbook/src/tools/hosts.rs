@@ -5,9 +5,9 @@ use crate::rehearsal::Rehearsal;
 use crate::words::{clipped, names};
 use std::rc::Rc;
 use vitrine_core::sim::ProgramKind;
+use vitrine_core::sim::model::Container;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
-use vitrine_files::labels::Label;
 
 /// The default port of redis-cli.
 pub const DEFAULT_PORT: u16 = 6379;
@@ -132,7 +132,7 @@ impl Place {
     /// Resolves a host name or an address to a machine. A loopback address includes all nodes.
     pub fn named(rehearsal: &Rehearsal, host: &str) -> Result<Place, String> {
         let world = &rehearsal.world;
-        Place::with(Label::Container.nodes(world, host), true)
+        Place::with(container_named(world, host), true)
             .or_else(|| Place::machine(world, host))
             .or_else(|| Place::machine(world, rehearsal.stand_in(host, HINT)?))
             .ok_or_else(|| unknown_place(world, "host", host))
@@ -148,7 +148,7 @@ impl Place {
             let nodes = all.iter().filter(|(_, entry)| has_port(name, entry.port)).map(|(node, _)| *node);
             Place::with(nodes.collect(), true).filter(|place| place.is_named)
         };
-        Place::with(Label::Container.nodes(world, name), true)
+        Place::with(container_named(world, name), true)
             .or_else(|| called(name))
             .or_else(by_port)
             .or_else(|| called(rehearsal.stand_in(name, HINT)?))
@@ -238,4 +238,14 @@ pub fn unknown_machine(world: &World, what: &str) -> String {
         clipped(what, 1),
         world.present_nodes().iter().next().map_or("HOST", |(_, entry)| &entry.name)
     )
+}
+
+/// Returns the present nodes whose containers fit.
+pub fn containers_where(world: &World, fits: impl Fn(&Container) -> bool) -> Vec<u32> {
+    world.present_nodes().iter().map(|it| it.0).filter(|&node| fits(&world.spec(node).container)).collect()
+}
+
+/// Returns at most one node: `add-node … like` copies a container's name, but that is unique.
+fn container_named(world: &World, name: &str) -> Vec<u32> {
+    containers_where(world, |it| it.name.as_deref() == Some(name)).into_iter().take(1).collect()
 }

@@ -9,7 +9,6 @@ use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::Life;
 use vitrine_core::sim::machine::{Host, MachineChange, MachinePart, Overcommit};
 use vitrine_core::sim::model::Op;
-use vitrine_files::conf_mount::ConfMount;
 use vitrine_lab::scale::machine;
 use vitrine_shell::options::Options;
 
@@ -52,7 +51,7 @@ impl Shell {
         let world = &self.rehearsal.world;
         let all: Vec<u32> = world.present_nodes().iter().map(|it| it.0).collect();
         // The containers of a Compose file share the kernel of the machine that runs `docker compose`.
-        let is_container = |node: &u32| ConfMount::of(world, *node).is_some();
+        let is_container = |node: &u32| world.spec(*node).container.conf.is_some();
         let mut nodes = match &at.place {
             Some(place) => place.nodes.clone(),
             None if all.iter().all(is_container) => all.clone(),

@@ -4,7 +4,6 @@ use crate::shell::Shell;
 use crate::words::{clipped, file_name};
 use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_core::sim::ProgramKind;
-use vitrine_files::labels::Label;
 use vitrine_files::release::Release;
 use vitrine_files::word_list::is_in;
 use vitrine_shell::options::Options;
@@ -165,7 +164,7 @@ impl Shell {
         if change.is_tools {
             // They may be only a client for a container, or for the other product.
             nodes.retain(|&node| {
-                Label::Image.of(world, node).is_none()
+                world.spec(node).container.image.is_none()
                     && change.release.is_none_or(|it| it.is_valkey == self.installed_release(node).is_valkey)
             });
         }

@@ -7,9 +7,9 @@ use crate::{Level, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::text::split_args;
 use vitrine_core::config::{lookup, lookup_in};
+use vitrine_core::sim::model::Restored;
 use vitrine_core::version::Version;
 use vitrine_files::incoming::{command_line_conf, image_family};
-use vitrine_files::labels::Label;
 use vitrine_files::release::Release;
 use vitrine_files::word_list::is_in;
 use vitrine_shell::options::Options;
@@ -70,7 +70,7 @@ impl Shell {
         let is_server = is_in("redis-server redis-sentinel", program)
             || (is_in("valkey-server valkey-sentinel", program) && image.contains("valkey"));
         let has_flags = options.values("e env").any(|it| it.contains("_FLAGS") || it.contains("_ARGS"));
-        let old_image = Label::Image.of(world, node);
+        let old_image = world.spec(node).container.image.as_deref();
         let is_plain = |image: &str| image_family(image) == image_family(PLAIN);
         if !is_server || has_flags || !is_plain(image) || old_image.is_some_and(|old| !is_plain(old)) {
             return self.rehearsal.mark_unchecked(
@@ -80,7 +80,8 @@ impl Shell {
         let conf = world.source_conf(node);
         let (old, new) = (self.settings_in(&conf), self.settings_in(&command_line_conf(args)));
         let has_file = args.first().is_some_and(|first| !first.starts_with('-'));
-        let from_command: OrdSet<String> = world.startup_marks(node).into_iter().map(usual_name).collect();
+        let from_command: OrdSet<String> =
+            world.spec(node).restored.iter().filter_map(Restored::directive).map(usual_name).collect();
         let must_repeat = |name: &&String| match (has_file, old_image) {
             (true, _) => from_command.contains(*name),
             (false, Some(_)) => true,
@@ -147,9 +148,9 @@ impl Shell {
     /// Makes the check incomplete if a service's definition may not work with its new image.
     pub(super) fn compare_images(&mut self, node: u32, image: &str) {
         let world = &self.rehearsal.world;
-        let Some(old) = Label::Image.of(world, node) else { return };
+        let Some(old) = world.spec(node).container.image.as_deref() else { return };
         let is_redis = Release::of_image(image).is_some_and(|it| !it.is_valkey);
-        let why = match Label::Program.of(world, node) {
+        let why = match world.spec(node).container.program.as_deref() {
             Some(program) if is_redis => format!("has no `{program}`, which the service starts"),
             _ if image_family(old) != image_family(image) => {
                 format!("reads other variables and paths than `{}`", clipped(old, 1))
@@ -164,8 +165,8 @@ impl Shell {
 
     /// Returns the nodes of the services that these nodes depend on.
     pub(super) fn dependencies(&self, nodes: &[u32]) -> Result<Vec<u32>, String> {
-        let lists = nodes.iter().filter_map(|&node| Label::Dependencies.of(&self.rehearsal.world, node));
-        let services: OrdSet<&str> = lists.flat_map(|list| list.split(' ')).collect();
+        let named = nodes.iter().flat_map(|&node| &self.rehearsal.world.spec(node).container.dependencies);
+        let services: OrdSet<&str> = named.map(String::as_str).collect();
         let mut found = OrdSet::new();
         for service in services {
             found.extend(self.containers(true, &[service.to_owned()])?);

@@ -10,11 +10,10 @@ use crate::shell::Shell;
 use crate::words::clipped;
 use crate::{Finding, Level, Run, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_core::sim::model::Op;
-use vitrine_core::sim::startup::{ADOPTED, WHOLE_FILE};
+use vitrine_core::sim::model::{Op, Restored};
+use vitrine_core::sim::stored;
 use vitrine_core::sim::versions::without_marks;
 use vitrine_core::version::{Behavior, Version};
-use vitrine_files::labels::Label;
 use vitrine_files::path::file_name;
 use vitrine_files::release::Release;
 use vitrine_shell::options::Options;
@@ -103,7 +102,7 @@ impl Shell {
 
     /// Returns the version that a node would start as.
     pub(super) fn installed(&self, node: u32) -> Version {
-        Version::marked_in(&self.rehearsal.world.conf_on_disk(node)).unwrap_or_default()
+        self.rehearsal.world.installed_version(node).unwrap_or_default()
     }
 
     /// Returns whether Redis and Valkey are both installed on a node's machine.
@@ -131,16 +130,18 @@ impl Shell {
         let mut conf = without_marks(&self.rehearsal.world.source_conf(node));
         // Unlike the simulated Redis 7.0, its images accept this.
         if !version.has(Behavior::AcceptsActiveDefrag)
-            && Label::Image.of(&self.rehearsal.world, node).is_some()
+            && self.rehearsal.world.spec(node).container.image.is_some()
             && conf.contains("activedefrag yes")
         {
             conf = conf.replace("activedefrag yes", "activedefrag no");
             // It may be an argument. A rewritable file must not become the arguments, though.
-            if self.rehearsal.world.startup_marks(node).contains(&WHOLE_FILE) {
-                conf.extend(["\n", ADOPTED]);
+            if self.rehearsal.world.spec(node).restored.contains(&Restored::WholeFile) {
+                conf.push('\n');
+                stored::adopt(&mut conf);
             }
         }
-        let (node, conf) = (self.rehearsal.name(node), format!("{}\n{}\n", conf.trim_end(), version.mark()));
+        let (node, conf) =
+            (self.rehearsal.name(node), format!("{}\n{}\n", conf.trim_end(), stored::version_line(version)));
         self.rehearsal.begin_step();
         self.rehearsal.act(Op::WriteConf { node, conf }).map(drop)
     }
@@ -237,7 +238,7 @@ impl Shell {
         let (mut has_matched, mut is_assumed) = (false, false);
         for node in nodes {
             let edited = self.files.upgrades.images.get(&node).map(String::as_str);
-            let old = edited.or(Label::Image.of(&self.rehearsal.world, node));
+            let old = edited.or(self.rehearsal.world.spec(node).container.image.as_deref());
             let Some(before) = old.map(|old| format!("    image: {old}\n")) else {
                 (has_matched, is_assumed) = (true, true);
                 self.files.upgrades.outdated.insert(node, (release, line));
@@ -341,7 +342,8 @@ impl Shell {
             );
         }
         self.assume("The check assumes that the new container has the address of the old one.", "");
-        let old = Label::Image.of(&self.rehearsal.world, nodes[0]).unwrap_or_default().to_owned();
+        let old =
+            self.rehearsal.world.spec(nodes[0]).container.image.as_deref().unwrap_or_default().to_owned();
         self.check_image(&old, &options.rest[0], release);
         self.check_mounts(&options);
         self.compare_command(nodes[0], &options, &options.rest[0], &options.rest[1..]);

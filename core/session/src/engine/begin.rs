@@ -13,7 +13,7 @@ use crate::storage::records::{Meta, Stored};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::host::LogLevel;
 use vitrine_core::resp::show_requests;
-use vitrine_core::sim::model::{Gaps, Op};
+use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{
     Command, Condition, Host, Outcome, PREFIX, Player, Remark, Scenario, Script, TIME_US_MAX, TimedCommand,
     When, Whom,
@@ -308,7 +308,7 @@ impl Engine {
         // The files refer to the current nodes, by their current addresses.
         let mut setup = Setup { nodes: world.setup_now().nodes, ..setup };
         setup.keep_nodes(|name| world.node_index(name).is_some_and(|node| !world.is_removed(node)));
-        Gaps::in_setups(&[world.first_setup(), world.setup()]).keep_in(&mut setup);
+        world.deployment().gaps.keep_in(&mut setup);
         let steps =
             zones.into_iter().map(|zone| TimedCommand { when: When::Next, what: zone.into() }).collect();
         Scenario { steps, ..Scenario::new(setup) }.to_text()

@@ -161,10 +161,7 @@ impl Fault {
 
     /// Where it is: the smallest [`Scope`] that covers it.
     pub fn scope(&self) -> Scope {
-        match self.kind() {
-            FaultKind::Dns { name, host, .. } => Scope::Link { a: host, b: format!("{RESOLVER}{name}") },
-            kind => kind.scope(),
-        }
+        released_scope(&self.kind())
     }
 
     /// The node that it is about, for faults of processes, clocks and disks.
@@ -184,6 +181,14 @@ impl Fault {
             | Fault::Reorder { link, .. } => Some(link),
             _ => None,
         }
+    }
+}
+
+/// Returns the scope of a fault as releases report it. That of a DNS fault is the link to its resolver.
+pub(crate) fn released_scope(kind: &FaultKind) -> Scope {
+    match kind {
+        FaultKind::Dns { name, host, .. } => Scope::Link { a: host.clone(), b: format!("{RESOLVER}{name}") },
+        kind => kind.scope(),
     }
 }
 

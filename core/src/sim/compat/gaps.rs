@@ -16,24 +16,24 @@ const LISTED_MAX: usize = 40;
 /// The maximum length of a listed gap, in characters.
 const TEXT_LEN_MAX: usize = 1000;
 
+/// Whether a line of a configuration records or accepts gaps, or marks what returns at every start.
+pub fn is_comment(line: &str) -> bool {
+    let Some(rest) = line.trim().strip_prefix(MARK) else { return false };
+    line.starts_with(startup::MARK)
+        || rest.starts_with(GAP)
+        || rest.starts_with(REJECTED)
+        || rest == GUESSED
+        || line.trim() == ACCEPT_GAPS
+}
+
 #[doc(hidden)]
 impl Gaps {
-    /// Whether a line of a configuration records or accepts gaps, or marks what returns at every start.
-    pub fn is_marked(line: &str) -> bool {
-        let Some(rest) = line.trim().strip_prefix(MARK) else { return false };
-        line.starts_with(startup::MARK)
-            || rest.starts_with(GAP)
-            || rest.starts_with(REJECTED)
-            || rest == GUESSED
-            || line.trim() == ACCEPT_GAPS
-    }
-
     /// Returns false if a scenario or a saved cluster cannot have gaps. That saves building its world to find out.
     pub fn may_be_in(text: &str) -> bool {
         text.contains(MARK) || text.contains("kubernetes")
     }
 
-    pub fn in_setups(setups: &[&Setup]) -> Gaps {
+    pub(crate) fn in_setups(setups: &[&Setup]) -> Gaps {
         let mut gaps = Gaps::default();
         setups
             .iter()
@@ -64,14 +64,10 @@ impl Gaps {
         }
     }
 
-    /// Records the open gaps in the configuration of a setup's first node.
-    pub fn record(&self, setup: &mut Setup) {
-        setup.nodes.iter_mut().take(1).for_each(|node| self.write(&mut node.conf));
-    }
-
-    /// Records those that a setup lacks, such as the gaps of its removed nodes.
+    /// Records those that a setup lacks in the configuration of its first node.
     pub fn keep_in(&self, setup: &mut Setup) {
-        self.clone().without(&Gaps::in_setups(&[setup])).record(setup);
+        let new = self.clone().without(&Gaps::in_setups(&[setup]));
+        setup.nodes.iter_mut().take(1).for_each(|node| new.write(&mut node.conf));
     }
 
     /// Appends the open gaps to a configuration.

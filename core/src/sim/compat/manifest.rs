@@ -1,10 +1,11 @@
 //! How a setup carries a Kubernetes manifest. [`Setup`] cannot grow, so the manifest is a comment in the configuration of its first node.
 
 use crate::sim::compat::setup::Setup;
+use crate::sim::compat::{marks, stored};
 use crate::sim::model::deployment::{Addresses, Options};
 
 /// The line before a manifest. The options follow.
-pub const MARK: &str = "# vitrine-kubernetes:";
+const MARK: &str = "# vitrine-kubernetes:";
 /// The line with which a user accepts gaps, in a manifest or in any node's configuration.
 pub const ACCEPT_GAPS: &str = "# vitrine: accept gaps";
 /// What each line of the manifest begins with.
@@ -26,34 +27,44 @@ pub(crate) fn carried_by(conf: &str) -> Option<(String, Options)> {
     Some((text, Options { machines, addresses: Addresses::of_word(words.next()) }))
 }
 
+pub(super) fn is_comment(line: &str) -> bool {
+    line.starts_with(MARK) || line.starts_with(LINE_MARK)
+}
+
+/// Splits what a pod's configuration in the setup has beyond its first one: directives, and comments that are no marks.
+pub(crate) fn additions(conf: &str) -> (String, String) {
+    let conf = marks::strip(&without_manifest(conf));
+    let added = stored::without_program(&conf).lines();
+    let added = added.skip_while(|line| line.starts_with("port ")).map(|line| format!("{line}\n"));
+    added.partition(|line| !line.starts_with('#'))
+}
+
 /// Returns a configuration without the manifest.
 pub(crate) fn without_manifest(conf: &str) -> String {
-    conf.split_inclusive('\n')
-        .filter(|line| !line.starts_with(MARK) && !line.starts_with(LINE_MARK))
-        .collect()
+    conf.split_inclusive('\n').filter(|line| !is_comment(line)).collect()
 }
 
 /// Returns true if a manifest or a configuration has the line [`ACCEPT_GAPS`]. That may be in the manifest that a configuration carries.
 pub fn accepts_gaps(text: &str) -> bool {
-    text.lines().any(|line| line.trim_start_matches(LINE_MARK).trim() == ACCEPT_GAPS)
+    text.contains(ACCEPT_GAPS)
+        && text.lines().any(|line| line.trim_start_matches(LINE_MARK).trim() == ACCEPT_GAPS)
 }
 
 impl Setup {
+    pub(crate) fn set_manifest(&mut self, manifest: &str, options: Options) {
+        self.nodes.iter_mut().for_each(|node| node.conf = without_manifest(&node.conf));
+        self.nodes.iter_mut().take(1).for_each(|node| node.conf += &carry(manifest, options));
+    }
+
     /// The text of its manifest, if its nodes are pods.
     #[doc(hidden)]
     pub fn manifest(&self) -> Option<(String, Options)> {
-        self.nodes.iter().find_map(|node| carried_by(&node.conf))
+        self.nodes.iter().filter(|node| node.conf.contains(MARK)).find_map(|node| carried_by(&node.conf))
     }
 
     /// Returns true if its nodes are pods.
     #[doc(hidden)]
     pub fn has_manifest(&self) -> bool {
-        self.nodes.iter().any(|node| node.conf.lines().any(|line| line.starts_with(MARK)))
-    }
-
-    /// Returns true if it has the line [`ACCEPT_GAPS`].
-    #[doc(hidden)]
-    pub fn accepts_gaps(&self) -> bool {
-        self.nodes.iter().any(|node| accepts_gaps(&node.conf))
+        self.manifest().is_some()
     }
 }

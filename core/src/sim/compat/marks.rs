@@ -1,4 +1,4 @@
-//! Marks: the comments in a configuration that name a node's version, its [`Machine`], and what returns at each start (`sim::startup`).
+//! Marks: the comments in a configuration that name a node's version, its [`Machine`], and what returns at each start (`startup`).
 //!
 //! These are properties of the host, not of the file. So a host remembers them, and puts a mark back whenever its file loses it. Only a
 //! configuration that is written with another mark changes one, and it cannot change those of a start.

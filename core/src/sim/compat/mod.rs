@@ -2,18 +2,22 @@
 //!
 //! Programs match the released enums exhaustively and build the released structs by their fields, so these cannot grow. Whatever came later
 //! is encoded in them: as a comment in a configuration, or as a special value. Only this layer knows how. Each conversion is lossless,
-//! because a run's hash covers the text of its actions and the bytes of its files.
+//! because a run's hash covers the text of its actions and the bytes of its files. xtask/src/boundary.rs keeps the encodings here.
 
 pub(crate) mod action;
+mod container;
+mod deployment;
 pub(crate) mod fault;
 mod gaps;
 pub(crate) mod machine;
 pub(crate) mod manifest;
 pub mod marks;
+pub(crate) mod properties;
 pub mod sentinels;
 pub mod setup;
+pub(crate) mod startup;
 #[doc(hidden)]
-pub mod startup;
+pub mod stored;
 pub mod versions;
 
 /// Appends a comment to a configuration, on its own line.

@@ -1,7 +1,16 @@
 //! What is deployed.
+//!
+//! An import produces a [`Deployment`], and a world holds one. Its released and stored form is `Setup`, in which most of these fields are
+//! comments in a configuration. `compat` converts between the two.
 
+use crate::cost::CostModel;
+use crate::sim::model::gaps::Gaps;
+use crate::sim::model::machine::Machine;
+use crate::sim::model::program::ProgramKind;
 use crate::store::slot::SLOTS;
+use crate::version::Version;
 use serde::{Deserialize, Serialize};
+use std::rc::Rc;
 
 /// How many nodes a world can have.
 pub const NODES_MAX: usize = 4096;
@@ -28,6 +37,142 @@ pub const CONF_LEN_MAX: usize = 16 << 20;
 
 /// How many slots a cluster has.
 pub(crate) const SLOT_COUNT: u32 = SLOTS as u32;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct Deployment {
+    pub nodes: Vec<NodeSpec>,
+    pub platform: Platform,
+    /// What the import could not reproduce. `World::gaps` adds those of the run.
+    pub gaps: Gaps,
+    /// Whether the user accepted the gaps before the run began.
+    pub accepts_gaps: bool,
+    pub cost_model: CostModel,
+    /// How an operator forms a cluster of the nodes, if at all.
+    pub formation: Option<Formation>,
+}
+
+/// What runs the nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Platform {
+    #[default]
+    Hosts,
+    Compose,
+    /// The manifest stays text here, because its parser is optional.
+    Kubernetes {
+        manifest: Rc<str>,
+        options: Options,
+    },
+}
+
+/// A node as it was deployed. Later operations change its host and its disk, but not this.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct NodeSpec {
+    pub name: String,
+    pub ip: String,
+    pub program: ProgramKind,
+    /// Its configuration, without our comments.
+    pub conf: Rc<str>,
+    /// `None` if nothing names one. Then the default version runs, and the real one is unknown.
+    pub version: Option<Version>,
+    /// Its real release, such as `Redis 7.4`, if only a nearby version is simulated.
+    pub release: Option<String>,
+    pub machine: Machine,
+    pub restored: Vec<Restored>,
+    pub container: Container,
+    /// The text that it was decoded from. Hashes cover the order and spelling of its comments.
+    pub(crate) stored: Rc<str>,
+}
+
+/// What returns at every start of a container.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Restored {
+    /// The name of a directive among its arguments. The value may be a secret.
+    Directive(String),
+    /// Every start replaces the file, or the server cannot write it.
+    WholeFile,
+}
+
+/// What a Compose file says about a node. It is empty for other nodes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct Container {
+    /// Its `container_name`, if that is not the node's name.
+    pub name: Option<String>,
+    /// Its service, if that has several containers.
+    pub service: Option<String>,
+    pub image: Option<String>,
+    /// The program that it starts, if only Valkey's images have that.
+    pub program: Option<String>,
+    /// The servers' services that Compose starts before it.
+    pub dependencies: Vec<String>,
+    pub conf: Option<ConfMount>,
+    /// The name of the Compose file, unless an override file changes that.
+    pub file: Option<String>,
+    pub resolves_once: Option<ResolvesOnce>,
+}
+
+/// Why a real Sentinel knows its master only by an IP address.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum ResolvesOnce {
+    InScript,
+    BeforeRedis6_2,
+}
+
+/// The configuration file of a container.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub struct ConfMount {
+    /// Where it is stored.
+    pub storage: Storage,
+    /// The container cannot write it.
+    pub is_read_only: bool,
+    /// Another node reads the same file of the host.
+    pub is_shared: bool,
+    /// Its path in the container; empty if that is unknown.
+    pub path: String,
+}
+
+/// Where the file is stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Storage {
+    /// The server reads no file that an edit could reach.
+    Nowhere,
+    /// Every start generates it from a mounted template.
+    Template,
+    /// A file of the host is mounted by itself.
+    File,
+    /// It is in a mounted folder of the host.
+    Folder,
+    /// It is in a volume.
+    Volume,
+    /// It is in the image, or in the container's writable layer.
+    Layer,
+}
+
+impl Deployment {
+    pub fn manifest(&self) -> Option<(&str, Options)> {
+        let Platform::Kubernetes { manifest, options } = &self.platform else { return None };
+        Some((manifest, *options))
+    }
+}
+
+impl Restored {
+    pub fn directive(&self) -> Option<&str> {
+        if let Restored::Directive(name) = self { Some(name) } else { None }
+    }
+}
+
+impl Container {
+    pub fn is_of_compose(&self) -> bool {
+        self.image.is_some() || self.file.is_some()
+    }
+}
 
 /// One shard to be: a master and its replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

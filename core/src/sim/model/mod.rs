@@ -15,6 +15,7 @@ pub(crate) mod op;
 pub(crate) mod program;
 pub(crate) mod workload;
 
+pub use deployment::{ConfMount, Container, Deployment, NodeSpec, Platform, ResolvesOnce, Restored, Storage};
 pub use fault::FaultKind;
 pub use gaps::{Gap, GapKind, Gaps};
 pub use observation::{ContainerEvent, Observation, PodChange, ProbeKind, SupervisorEvent};

@@ -19,7 +19,7 @@ pub enum ProgramKind {
 }
 
 impl ProgramKind {
-    const ALL: &[ProgramKind] = &[
+    pub(crate) const ALL: &[ProgramKind] = &[
         ProgramKind::Redis,
         ProgramKind::Sentinel,
         #[cfg(feature = "ping-program")]
@@ -42,14 +42,6 @@ impl ProgramKind {
                 bus: 0,
             }),
         }
-    }
-
-    /// The program that a configuration file is for: the one that its first line names, as `#!NAME`, or else redis-server.
-    ///
-    /// The kind is part of the text, so scenarios, links and stored worlds carry it in the formats that they have. To Redis the line is a comment.
-    pub fn of_conf(conf: &str) -> ProgramKind {
-        let named = conf.strip_prefix("#!").and_then(|rest| rest.lines().next()).map(str::trim);
-        ProgramKind::ALL.iter().copied().find(|kind| Some(kind.name()) == named).unwrap_or_default()
     }
 
     /// The name of its executable.

@@ -1,8 +1,7 @@
 //! Keeps a node's configuration file and its host's properties in agreement.
 
 use crate::node::Node;
-use crate::sim::compat::marks::Mark;
-use crate::sim::compat::startup;
+use crate::sim::compat::properties::{MarkChange, Properties};
 use crate::sim::compat::versions::marked;
 use crate::sim::machines::disk::Disk;
 use crate::sim::model::deployment::CONF_PATH;
@@ -12,17 +11,6 @@ use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::{End, Process};
 use crate::sim::processes::program::Running;
 use crate::version::{Behavior, Version};
-
-/// What a configuration file that has changed can do to what its host remembers.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MarkChange {
-    /// The user wrote the file, so its marks apply.
-    Chosen,
-    /// The host's properties stay. A misspelled mark stays too, and stops the next start.
-    Incidental,
-    /// The host's properties stay, whatever has become of the marks.
-    Damaged,
-}
 
 impl MarkChange {
     pub fn of(how: &End) -> MarkChange {
@@ -37,56 +25,14 @@ impl MarkChange {
     }
 }
 
-/// What the marks of a configuration say, or what a host remembers.
-#[derive(Clone, PartialEq)]
-struct Properties {
-    startup: Vec<String>,
-    version: Option<Version>,
-    machine: Machine,
-}
-
-impl Properties {
-    /// Returns these properties with one replaced by its mark, if the configuration has one.
-    fn with(&self, mark: Mark, conf: &str) -> Option<Result<Properties, String>> {
-        let (words, mut named) = (mark.last_words(conf)?, self.clone());
-        let read = match mark {
-            Mark::Startup => {
-                named.startup = startup::marked_in(conf);
-                Ok(())
-            }
-            Mark::Machine(part) => named.machine.read(part, conf),
-            Mark::Version => words.and_then(str::parse).map(|version| named.version = Some(version)),
-        };
-        Some(read.map(|()| named))
-    }
-
-    fn line(&self, mark: Mark) -> Option<String> {
-        match mark {
-            Mark::Startup => self.startup.iter().map(|it| mark.line(it)).reduce(|all, it| all + "\n" + &it),
-            Mark::Machine(part) => self.machine.comment(part),
-            Mark::Version => self.version.map(Version::mark),
-        }
-    }
-}
-
 impl Process {
     /// Makes its configuration file and what its host remembers agree.
     pub fn keep_marks(&mut self, change: MarkChange) {
         let Some(file) = self.disk.read_file(CONF_PATH) else { return };
         let before = String::from_utf8_lossy(&file);
-        let mut conf = before.clone();
-        let startup = self.startup_marks().to_vec();
-        let mut kept = Properties { startup, version: self.installed, machine: self.machine };
-        for mark in Mark::ALL {
-            // An edit of a file does not change how its container is started.
-            let is_chosen = change == MarkChange::Chosen && mark != Mark::Startup;
-            match (kept.with(mark, &conf), kept.line(mark)) {
-                (None, None) => {}
-                (Some(Ok(named)), _) if is_chosen || named == kept => kept = named,
-                (Some(Err(_)), line) if change != MarkChange::Damaged || line.is_none() => {}
-                (_, line) => conf = mark.write(&conf, line.as_deref()).into(),
-            }
-        }
+        let restored = self.restored().to_vec();
+        let mut kept = Properties { restored, version: self.installed, machine: self.machine };
+        let conf = kept.reconcile(&before, change);
         (self.installed, self.machine) = (kept.version, kept.machine);
         if conf != before {
             self.disk.preload(CONF_PATH, conf.as_bytes());

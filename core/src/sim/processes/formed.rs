@@ -11,10 +11,10 @@ use crate::cluster::standing::{Peer, Standing};
 use crate::config::Config;
 use crate::rng::Rng;
 use crate::sim::compat::setup::Setup;
+use crate::sim::compat::stored;
 use crate::sim::compat::versions::marked;
 use crate::sim::machines::disk::same_file;
 use crate::sim::model::deployment::{CONF_PATH, Formation};
-use crate::version::Version;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -65,7 +65,7 @@ impl Formed {
                 let Some(&host) = hosts.get(name.as_str()) else { continue };
                 let node = &setup.nodes[host];
                 let conf = text_of(images, name, CONF_PATH).unwrap_or(Cow::Borrowed(node.conf.as_str()));
-                let version = Version::marked_in(&conf).unwrap_or_else(|| node.version());
+                let version = stored::version(&conf).unwrap_or_else(|| node.version());
                 let Ok(config) = Config::parse(&marked(&conf, version)) else { continue };
                 let Ok(bus_port) = u16::try_from(config.bus_port()) else { continue };
                 if !config.cluster_enabled {

@@ -8,18 +8,19 @@ use crate::host::{LogLevel, Now};
 use crate::node::Node;
 use crate::sentinel::view::{MasterView, Place, SentinelView};
 use crate::sim::compat::manifest::without_manifest;
-use crate::sim::compat::setup::Setup;
+use crate::sim::compat::properties::MarkChange;
+use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::drivers::scenario::show_name;
 use crate::sim::machines::disk::DurableChange;
 use crate::sim::machines::net::Net;
 use crate::sim::machines::queue::{Ev, Sched};
 use crate::sim::machines::trace::{Tag, TraceKind};
-use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::model::deployment::{CONF_PATH, Deployment, NodeSpec};
+use crate::sim::model::gaps::Gaps;
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::observation::Observation;
 use crate::sim::model::program::ProgramKind;
-use crate::sim::processes::conf::MarkChange;
 use crate::sim::processes::faults::Faults;
 use crate::sim::processes::formed::{Formed, Images};
 use crate::sim::processes::origin::Origin;
@@ -35,6 +36,8 @@ use std::rc::Rc;
 #[derive(Clone)]
 pub(crate) struct Hosts {
     /// The nodes as they were added. Removed nodes keep their places.
+    pub deployment: Rc<Deployment>,
+    /// The same nodes in their released form, with the seed and the hardware.
     pub setup: Rc<Setup>,
     pub origin: Rc<Origin>,
     pub s: Sched,
@@ -54,13 +57,18 @@ pub(crate) struct Hosts {
 
 impl Hosts {
     /// Creates the hosts of a setup, with their files. No process runs yet.
-    pub fn new(setup: Rc<Setup>, images: &Images, formed: Option<&Formed>) -> Hosts {
+    pub fn new(
+        setup: Rc<Setup>,
+        deployment: Rc<Deployment>,
+        images: &Images,
+        formed: Option<&Formed>,
+    ) -> Hosts {
         let (mut s, mut net) = (Sched::new(setup.seed), Net::new(setup.net.clone()));
         s.now_us = setup.start_us;
-        let (mut procs, mut disks, has_pods) = (Vec::new(), Vec::new(), setup.has_manifest());
+        let (mut procs, mut disks, has_pods) = (Vec::new(), Vec::new(), deployment.manifest().is_some());
         for (index, node) in setup.nodes.iter().enumerate() {
             net.add_host(node.name.clone(), node.ip.clone());
-            let mut process = Process::new(node, &setup);
+            let mut process = Process::new(&deployment.nodes[index], &setup);
             let (disk, files) = (&mut process.disk, images.get(&node.name));
             for (path, bytes) in files.into_iter().flatten() {
                 disk.preload(path, bytes);
@@ -79,6 +87,7 @@ impl Hosts {
         }
         Hosts {
             origin: Rc::new(Origin { setup: setup.clone(), disks }),
+            deployment,
             setup,
             s,
             net,
@@ -91,6 +100,19 @@ impl Hosts {
             recording_changes: false,
             changes: Vec::new(),
         }
+    }
+
+    /// Describes a new node, or replaces the description of one.
+    pub fn deploy(&mut self, id: NodeId, node: NodeSetup) {
+        let (setup, deployment) = (Rc::make_mut(&mut self.setup), Rc::make_mut(&mut self.deployment));
+        let (at, spec) = (id.0 as usize, NodeSpec::decode(&node.name, &node.ip, &node.conf));
+        if at == setup.nodes.len() {
+            setup.nodes.push(node);
+            deployment.nodes.push(spec);
+        } else {
+            (setup.nodes[at], deployment.nodes[at]) = (node, spec);
+        }
+        deployment.gaps = Gaps::in_setups(&[&self.origin.setup, setup]);
     }
 
     /// Returns all nodes, including the removed ones.
@@ -221,7 +243,7 @@ impl Hosts {
     /// Returns true if the world has the cost model of the first recordings. These keep their hashes only if a removed node's name
     /// resolves and accept queues have no limit.
     pub fn is_as_first_recorded(&self) -> bool {
-        self.setup.cpu.model() == CostModel::Original
+        self.deployment.cost_model == CostModel::Original
     }
 
     /// Adds a line of a program or of the kernel to a node's log.

@@ -3,9 +3,10 @@
 use crate::cluster::peers::Name;
 use crate::host::{ConnId, Input, LogLevel, OpId, Output};
 use crate::node::Node;
-use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::compat::setup::Setup;
 use crate::sim::machines::clock::Clock;
 use crate::sim::machines::disk::Disk;
+use crate::sim::model::deployment::NodeSpec;
 use crate::sim::model::fault::Unsynced;
 use crate::sim::model::ids::{NodeId, index_by};
 use crate::sim::model::life::Life;
@@ -124,7 +125,7 @@ index_by!(NodeId, Process);
 
 impl Process {
     /// A node of a world, before its first start. Its disk is empty.
-    pub fn new(node: &NodeSetup, setup: &Setup) -> Process {
+    pub fn new(node: &NodeSpec, setup: &Setup) -> Process {
         Process {
             name: node.name.clone(),
             ip: node.ip.clone(),
@@ -134,12 +135,12 @@ impl Process {
             since_us: 0,
             starts: 0,
             pid: 0,
-            kind: node.program(),
-            installed: Version::marked_in(&node.conf),
+            kind: node.program,
+            installed: node.version,
             image: None,
-            machine: node.machine(),
+            machine: node.machine,
             memory: MemoryRecord::default(),
-            source: Source::of(&node.conf),
+            source: Source::of(node),
             started_as: Vec::new(),
             program: None,
             last_id: None,

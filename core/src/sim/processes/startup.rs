@@ -3,9 +3,8 @@
 //! A simulated node has only a writable configuration file. An import marks what returns (`sim::marks`). The host
 //! keeps the configuration that had the marks, and puts those settings back into the file whenever the process starts.
 
-use crate::sim::compat::marks;
-use crate::sim::compat::startup::{ADOPTED, WHOLE_FILE, marked_in};
-use crate::sim::model::deployment::CONF_PATH;
+use crate::sim::compat::{marks, stored};
+use crate::sim::model::deployment::{CONF_PATH, NodeSpec, Restored};
 use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
@@ -14,8 +13,7 @@ use std::rc::Rc;
 /// What a container starts from.
 #[derive(Clone)]
 pub(crate) struct Source {
-    /// The words of its marks.
-    marks: Rc<[String]>,
+    restored: Rc<[Restored]>,
     /// The configuration that the user wrote last.
     file: Rc<str>,
     /// The configuration with the values of the marked directives.
@@ -30,21 +28,20 @@ fn last_line<'a>(conf: &'a str, directive: &str) -> Option<&'a str> {
 }
 
 impl Source {
-    /// Returns the source of a node that is created with this configuration, if anything in it returns.
-    pub fn of(conf: &str) -> Option<Source> {
-        let marks = marked_in(conf);
-        let conf: Rc<str> = (!marks.is_empty()).then(|| conf.into())?;
-        Some(Source { marks: marks.into(), file: conf.clone(), arguments: conf })
+    /// Returns the source of a new node, if anything in it returns.
+    pub fn of(node: &NodeSpec) -> Option<Source> {
+        let conf = (!node.restored.is_empty()).then(|| node.stored.clone())?;
+        Some(Source { restored: node.restored[..].into(), file: conf.clone(), arguments: conf })
     }
 
     fn is_whole_file(&self) -> bool {
-        self.marks.iter().any(|mark| mark == WHOLE_FILE)
+        self.restored.contains(&Restored::WholeFile)
     }
 
     /// Returns the configuration of the next start, with the marks of the file on the disk.
     fn next_conf(&self, on_disk: &str) -> String {
         let mut conf = if self.is_whole_file() { &*self.file } else { on_disk }.to_owned();
-        for directive in self.marks.iter() {
+        for directive in self.restored.iter().filter_map(Restored::directive) {
             let line = last_line(&self.arguments, directive);
             if let Some(line) = line.filter(|&it| last_line(&conf, directive) != Some(it)) {
                 conf.extend([if conf.ends_with('\n') { "" } else { "\n" }, line, "\n"]);
@@ -56,15 +53,15 @@ impl Source {
 
 impl Process {
     /// What returns at each of its starts.
-    pub fn startup_marks(&self) -> &[String] {
-        self.source.as_ref().map_or(&[], |source| &source.marks)
+    pub fn restored(&self) -> &[Restored] {
+        self.source.as_ref().map_or(&[], |source| &source.restored)
     }
 
     /// Takes the configuration file, which the user has just written, as the container's source.
     pub fn keep_source(&mut self) {
         let Some(source) = &mut self.source else { return };
         source.file = String::from_utf8_lossy(&self.disk.read_file(CONF_PATH).unwrap_or_default()).into();
-        if source.file.contains(ADOPTED) {
+        if stored::is_adopted(&source.file) {
             source.arguments = source.file.clone();
         }
     }

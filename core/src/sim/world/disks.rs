@@ -24,7 +24,7 @@ impl World {
         let watched = self.watch.ledger.as_mut().map(|ledger| (ledger, disk.clone()));
         change(disk, &mut self.hosts.s.rng);
         let machine = self.hosts.procs[index].machine;
-        self.hosts.procs[index].keep_marks(crate::sim::processes::conf::MarkChange::of(&how));
+        self.hosts.procs[index].keep_marks(crate::sim::compat::properties::MarkChange::of(&how));
         if matches!(&how, End::Conf) || matches!(&how, End::Uploaded { path } if same_file(path, CONF_PATH)) {
             self.hosts.procs[index].keep_source();
         }

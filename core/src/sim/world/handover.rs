@@ -10,6 +10,7 @@ use crate::host::LogLevel;
 use crate::node::Node;
 use crate::persist::source::DatasetSource;
 use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::compat::stored;
 use crate::sim::compat::versions::marked;
 use crate::sim::model::deployment::CONF_PATH;
 use crate::sim::model::hardware::{DiskSetup, NetSetup};
@@ -40,7 +41,7 @@ pub(crate) fn hand_over(hosts: &Hosts, name: &str, wall_us: u64) -> Result<Hando
         _ => from_files(process, &conf, process.clock.now(hosts.s.now_us).wall_us)?,
     };
     // Another version may be installed for the next start.
-    let is_marked_so = Version::marked_in(&conf).unwrap_or_default() == node.version();
+    let is_marked_so = stored::version(&conf).unwrap_or_default() == node.version();
     let conf = if is_marked_so { conf } else { marked(&conf, node.version()) };
     let here_ms = process.clock.now(hosts.s.now_us).wall_ms();
     node.move_expiries(i64::try_from(wall_us / 1000).unwrap_or(i64::MAX).saturating_sub(here_ms));

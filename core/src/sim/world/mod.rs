@@ -27,6 +27,7 @@ use crate::sim::clients::client::Clients;
 use crate::sim::compat::action::ActionRecord;
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::trace::TraceRecord;
+use crate::sim::model::deployment::Deployment;
 use crate::sim::observers::obstacle::Explainer;
 use crate::sim::observers::watch::Watch;
 use crate::sim::platforms::kubernetes::{Kubernetes, Pods};
@@ -122,12 +123,12 @@ impl World {
                 return Err(format!("the files of `{name}` are larger than {IMAGE_LEN_MAX} bytes"));
             }
         }
-        let setup = Rc::new(setup);
-        let has_pods = setup.has_manifest();
-        let formed = setup.formation.as_ref().filter(|f| f.formed && !has_pods);
+        let (deployment, setup) = (Rc::new(Deployment::of(&setup)), Rc::new(setup));
+        let has_pods = deployment.manifest().is_some();
+        let formed = deployment.formation.as_ref().filter(|f| f.formed && !has_pods);
         let formed = formed.map(|formation| Formed::new(&setup, formation, images)).transpose()?;
         let mut world = World {
-            hosts: Hosts::new(setup.clone(), images, formed.as_ref()),
+            hosts: Hosts::new(setup.clone(), deployment.clone(), images, formed.as_ref()),
             sizes: Sizes::default(),
             clients: Clients::default(),
             pods: ManuallyDrop::default(),
@@ -152,7 +153,7 @@ impl World {
                 world.start_with(node, running.as_ref().and_then(|formed| formed.standing(node.0 as usize)));
             }
         }
-        if let Some(formation) = setup.formation.as_ref().filter(|_| !has_pods) {
+        if let Some(formation) = deployment.formation.as_ref().filter(|_| !has_pods) {
             world.begin_formation(formation.clone());
         }
         Ok(world)

@@ -2,6 +2,7 @@
 
 use super::World;
 use crate::persist::crc64::crc64;
+use crate::sim::compat::properties::MarkChange;
 use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::model::deployment::{CONF_LEN_MAX, CONF_PATH, NODES_MAX, is_shared};
 use crate::sim::model::fault::Scope;
@@ -10,13 +11,13 @@ use crate::sim::model::life::Life;
 use crate::sim::model::machine::{Machine, MachineChange};
 use crate::sim::model::op::NewNode;
 use crate::sim::model::program::ProgramKind;
-use crate::sim::processes::conf::{MarkChange, plan_machines};
+use crate::sim::processes::conf::plan_machines;
 use crate::sim::processes::nodes::{NO_ADDRESS, acl_file_of, conf_of_new, free_address, model_of, port_of};
 use crate::sim::processes::process::{End, Process};
 use crate::sim::processes::program::sentinel::update_resolvers;
+use crate::sim::processes::startup::Source;
 use crate::sim::processes::zones::{self, check_zone_name};
 use crate::sim::processes::{faults, lookup, memory, supervisor};
-use std::rc::Rc;
 
 impl World {
     /// The setup, with the nodes that there are now and their present addresses.
@@ -131,12 +132,12 @@ impl World {
     /// A new node gets the number of the removed one whose name it has.
     fn take_place(&mut self, index: NodeId, node: &NodeSetup, port: u16) -> NodeId {
         self.move_host(index, (node.ip.clone(), port));
+        self.hosts.deploy(index, node.clone());
         let process = &mut self.hosts.procs[index];
         (process.removed, process.last_id, process.installed) = (false, None, None);
         (process.machine, process.memory) = (Machine::default(), Default::default());
-        process.source = crate::sim::processes::startup::Source::of(&node.conf);
+        process.source = Source::of(&self.hosts.deployment.nodes[index.0 as usize]);
         self.watch.ledger.iter_mut().for_each(|ledger| ledger.replace_node(index.0));
-        Rc::make_mut(&mut self.hosts.setup).nodes[index.0 as usize] = node.clone();
         index
     }
 
@@ -148,12 +149,12 @@ impl World {
         self.hosts.faults.renumber_hosts(index);
         self.hosts.s.trace.renumber_hosts(index);
         self.hosts.name_hosts();
-        let mut process = Process::new(node, &self.hosts.setup);
+        self.hosts.deploy(NodeId(index), node.clone());
+        let mut process = Process::new(&self.hosts.deployment.nodes[index as usize], &self.hosts.setup);
         process.disk.record_changes(self.records_durable_changes());
         self.watch.add_node(&process);
         self.hosts.procs.push(process);
         debug_assert_eq!(self.hosts.name_of_host(index), node.name, "a node has the number of its host");
-        Rc::make_mut(&mut self.hosts.setup).nodes.push(node.clone());
         NodeId(index)
     }
 

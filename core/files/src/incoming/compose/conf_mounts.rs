@@ -4,8 +4,8 @@ use super::super::servers::Servers;
 use super::nodes::Node;
 use super::service::{Mount, source_of};
 use super::{mounts, paths, restart};
-use crate::conf_mount::{ConfMount, Storage};
 use vitrine_collections::OrdMap;
+use vitrine_core::sim::model::{ConfMount, Container, Storage};
 
 /// Returns the storage and the path of a node's file, and the path on the host that it comes from.
 fn locate(node: &Node<'_>) -> (Storage, String, Option<String>) {
@@ -56,6 +56,6 @@ pub(super) fn record(nodes: &OrdMap<&str, &Node<'_>>, servers: &mut Servers) {
             is_shared: host.as_ref().is_some_and(|host| readers[&paths::join("", host)] > 1),
             path: path.clone(),
         };
-        mount.write(&mut server.conf);
+        Container { conf: Some(mount), ..Container::default() }.write(&mut server.conf);
     }
 }

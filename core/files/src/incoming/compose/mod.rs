@@ -44,10 +44,10 @@ use super::note::{Note, Problem};
 use super::recognise::{Incoming, Kind};
 use super::servers::Servers;
 use super::words;
-use crate::labels::Label;
 use paths::Files;
 use project::Project;
 use vitrine_collections::{OrdSet, OrderBy};
+use vitrine_core::sim::model::Container;
 use yaml::Yaml;
 
 /// How many ways to start one file are offered.
@@ -104,8 +104,8 @@ pub(super) fn servers(incoming: &Incoming, used: &mut OrdSet<String>) -> Result<
     }
     for (path, servers) in &mut offers {
         if !all.iter().any(|base| base.path() == *path && all.iter().any(|it| is_override_of(it, base))) {
-            let name = words::file_name(path);
-            servers.nodes.iter_mut().for_each(|node| Label::File.write(&mut node.conf, name));
+            let known = Container { file: Some(words::file_name(path).into()), ..Container::default() };
+            servers.nodes.iter_mut().for_each(|node| known.write(&mut node.conf));
         }
     }
     let mut offers: Vec<Servers> = offers.into_iter().map(|(_, servers)| servers).collect();

@@ -18,10 +18,10 @@ use super::profiles::Selection;
 use super::project::{Project, UNSET};
 use super::service::{Mount, Service, source_of};
 use super::{autoheal, conf_mounts, hidden_flaws, redis_conf, restart, supervision, unmodeled};
-use crate::labels::{self, Label};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::sim::setup::NODES_MAX;
+use vitrine_core::sim::{model, stored};
 
 /// Where images keep their data.
 const DATA: [&str; 4] = ["/data", "/bitnami/redis/data", "/bitnami/valkey/data", "/bitnami"];
@@ -131,20 +131,17 @@ fn add(node: &Node<'_>, keys: Option<KeySet>, path: &str, servers: &mut Servers)
     servers.add(node.name.clone(), &format!("{path}, service {}", node.service.name), &node.conf, keys);
     let Some(server) = servers.nodes.last_mut() else { return String::new() };
     // A file that was copied from a simulated node may describe another Compose file.
-    server.conf = server.conf.split_inclusive('\n').filter(|line| !labels::is_of_compose(line)).collect();
-    let container = node.service.yaml.get("container_name").text();
-    if node.service.scale() > 1 {
-        Label::Service.write(&mut server.conf, &node.service.name);
-    } else if !container.is_empty() && container != server.name {
-        Label::Container.write(&mut server.conf, container);
-    }
-    let image = node.service.yaml.get("image").text();
-    if !image.is_empty() {
-        Label::Image.write(&mut server.conf, image);
-    }
-    if node.service.runs_valkey {
-        Label::Program.write(&mut server.conf, "valkey-server");
-    }
+    server.conf = server.conf.split_inclusive('\n').filter(|line| !stored::is_of_compose(line)).collect();
+    let text = |key| Some(node.service.yaml.get(key).text().to_owned()).filter(|it| !it.is_empty());
+    let is_scaled = node.service.scale() > 1;
+    let container = model::Container {
+        service: is_scaled.then(|| node.service.name.clone()),
+        name: text("container_name").filter(|name| !is_scaled && *name != server.name),
+        image: text("image"),
+        program: node.service.runs_valkey.then(|| "valkey-server".into()),
+        ..Default::default()
+    };
+    container.write(&mut server.conf);
     restart::mark(node, &mut server.conf);
     server.aliases.clone_from(&node.aliases);
     server.machine.clone_from(&node.machine);
@@ -170,9 +167,9 @@ fn label_dependencies(service: &Service, all: &[&Service], servers: &mut Servers
         let needed = all.iter().copied().filter(|other| names.contains(&other.name.as_str()));
         open.extend(needed.filter(|other| found.insert(other.name.as_str(), other.is_server()).is_none()));
     }
-    let names: Vec<&str> = found.into_iter().filter(|it| it.1).map(|it| it.0).collect();
-    if let Some(server) = servers.nodes.last_mut().filter(|_| !names.is_empty()) {
-        Label::Dependencies.write(&mut server.conf, &names.join(" "));
+    let dependencies = found.into_iter().filter(|it| it.1).map(|it| it.0.to_owned()).collect();
+    if let Some(server) = servers.nodes.last_mut() {
+        model::Container { dependencies, ..Default::default() }.write(&mut server.conf);
     }
 }
 

@@ -9,7 +9,8 @@ use super::service::Service;
 use super::shell::{Disk, Shell};
 use super::{mounts, paths};
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_core::sim::startup::{MARK, WHOLE_FILE};
+use vitrine_core::sim::model::Restored;
+use vitrine_core::sim::stored;
 
 /// Stands for what a server has written to a file.
 const WRITTEN: &str = "# written by the server\n";
@@ -93,10 +94,8 @@ pub(super) fn mark(node: &Node<'_>, conf: &mut String) {
             || newer::is_simulated(name)
     });
     marks.retain(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || "- ".contains(c)));
-    marks.extend(is_conf_restored(service, process).then(|| WHOLE_FILE.to_owned()));
-    for mark in marks {
-        conf.extend([if conf.is_empty() || conf.ends_with('\n') { "" } else { "\n" }, MARK, &mark, "\n"]);
-    }
+    let file = is_conf_restored(service, process).then_some(Restored::WholeFile);
+    stored::write_restored(conf, &Vec::from_iter(marks.into_iter().map(Restored::Directive).chain(file)));
 }
 
 /// Returns whether a start deletes or overwrites a file that a server with the data directory `dir` needs.

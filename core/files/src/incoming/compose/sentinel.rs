@@ -9,6 +9,7 @@ use super::paths::{self, Files};
 use super::redis_conf::{Draft, master_of, missing_conf};
 use super::service::Service;
 use super::shell::{Lookup, Shell};
+use vitrine_core::sim::model::{Container, ResolvesOnce};
 
 /// Where Bitnami's images find a file, which they then use as it is.
 const BITNAMI_CONF: [&str; 4] = [
@@ -33,11 +34,10 @@ pub(super) fn draft(service: &Service, process: &Process, all: &[&Service], file
         }
     };
     draft.text.extend(["\n", &process.options]);
-    let ([looked_up, before_6_2], line) = (crate::labels::RESOLVES_ONCE, "sentinel resolve-hostnames yes\n");
-    if service.has_looked_up {
-        draft.text += &format!("{looked_up} an address. Here Sentinel does that.\n{line}");
-    } else if service.is_before_6_2 {
-        draft.text += &format!("{before_6_2}, Sentinel always resolves hostnames.\n{line}");
+    if service.has_looked_up || service.is_before_6_2 {
+        let why = if service.has_looked_up { ResolvesOnce::InScript } else { ResolvesOnce::BeforeRedis6_2 };
+        Container { resolves_once: Some(why), ..Container::default() }.write(&mut draft.text);
+        draft.text += "sentinel resolve-hostnames yes\n";
     }
     draft
 }

@@ -11,8 +11,9 @@ use super::paths::Files;
 use super::service::Service;
 use super::yaml::Yaml;
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_core::sim::machine::{BYTES_MAX, HealthCheck, Machine, RestartPolicy, Supervisor};
+use vitrine_core::sim::machine::{BYTES_MAX, HealthCheck, RestartPolicy, Supervisor};
 use vitrine_core::sim::scenario::split_unit;
+use vitrine_core::sim::stored;
 
 /// The longest time that a supervisor can have: a day, in microseconds.
 const TIME_US_MAX: u64 = 86_400_000_000;
@@ -233,7 +234,7 @@ pub(super) fn apply(
     for server in &mut servers.nodes {
         let Some(node) = nodes.get(server.name.as_str()) else { continue };
         // A misspelled comment stays, and keeps the node from starting.
-        let Ok(mut machine) = Machine::marked_in(&server.conf) else { continue };
+        let Ok(mut machine) = stored::machine(&server.conf) else { continue };
         let autoheal = Autoheal::of(node.service, healers);
         let mut reader = Reader { service: node.service, autoheal, notes: Vec::new(), gaps: Vec::new() };
         let supervisor = reader.supervisor(node, files);
@@ -245,7 +246,7 @@ pub(super) fn apply(
         }
         reader.check_cpus();
         reader.check_sysctls();
-        server.conf = machine.mark(&server.conf);
+        server.conf = stored::with_machine(&server.conf, &machine);
         reader
             .notes
             .into_iter()

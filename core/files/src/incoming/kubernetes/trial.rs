@@ -13,7 +13,7 @@ use crate::release::Release;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::kubernetes::Options;
 use vitrine_core::sim::model::Gaps;
-use vitrine_core::sim::{NodeSetup, Setup, World};
+use vitrine_core::sim::{NodeSetup, Setup, World, stored};
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::fields::name;
@@ -161,7 +161,7 @@ fn note_versions(servers: &mut Servers, world: &World) {
             Some(release) => Chosen::of(release, &source),
             None => Chosen { note: format!("{source} is simulated as {version}."), ..Chosen::default() },
         };
-        let mut conf = format!("{}\n", version.mark());
+        let mut conf = format!("{}\n", stored::version_line(version));
         chosen.record_release(&mut conf);
         if !server.is_sentinel() {
             marked.push(Server {

@@ -12,7 +12,7 @@ use super::settings::Settings;
 use super::usage::Usage;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::machine::Machine;
-use vitrine_core::sim::model::Gaps;
+use vitrine_core::sim::stored;
 
 /// The fields of `INFO` and `CLUSTER INFO` that are read.
 pub(super) const INFO_FIELDS: [&str; 24] = [
@@ -115,9 +115,13 @@ impl Facts {
             report
                 .add_directive(line.strip_prefix(LEFT_OUT).filter(|_| is_about_place).unwrap_or(line).trim());
         }
-        report.machine = Machine::marked_in(&conf.text).unwrap_or_default();
-        report.gap_lines =
-            conf.text.lines().filter(|line| Gaps::is_marked(line)).flat_map(|it| [it, "\n"]).collect();
+        report.machine = stored::machine(&conf.text).unwrap_or_default();
+        report.gap_lines = conf
+            .text
+            .lines()
+            .filter(|line| stored::is_of_gaps_or_start(line))
+            .flat_map(|it| [it, "\n"])
+            .collect();
         report.settings.is_complete = true;
         self.reports.push(report);
     }

@@ -4,6 +4,7 @@ use super::super::newer;
 use vitrine_collections::OrdMap;
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::config::{VersionedConfig, lookup, lookup_in};
+use vitrine_core::sim::stored;
 use vitrine_core::version::Version;
 
 /// Directives that a configuration may have several times.
@@ -169,5 +170,6 @@ impl Settings {
 
 /// Returns all settings of a server with these lines.
 fn parse(lines: Option<&String>, version: Version) -> Option<VersionedConfig> {
-    VersionedConfig::parse(&format!("{}{}", lines.map_or("", String::as_str), version.mark())).ok()
+    VersionedConfig::parse(&format!("{}{}", lines.map_or("", String::as_str), stored::version_line(version)))
+        .ok()
 }

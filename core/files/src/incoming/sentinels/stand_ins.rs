@@ -8,8 +8,7 @@ use super::Source;
 use super::addresses::Map;
 use super::lines::{self, ANNOUNCE_HOST, ANNOUNCE_PORT, Means, Reference, is_loopback};
 use vitrine_collections::OrdSet;
-use vitrine_core::sim::sentinels::CONF_MARK;
-use vitrine_core::version::Version;
+use vitrine_core::sim::stored;
 
 /// How many replicas a master gets of which the files know none, and how many Sentinels there are at least where one needs others.
 const REPLICAS: usize = 2;
@@ -157,11 +156,11 @@ fn free_port(servers: &Servers, map: &Map, after: u16) -> u16 {
 /// Adds a node at a host that the node `from` names, or on a machine of its own.
 fn place(servers: &mut Servers, name: String, from: usize, host: Option<&str>, text: &str) {
     let (path, beside) = (servers.nodes[from].from.clone(), servers.nodes[from].machine.clone());
-    let conf = match text.starts_with(CONF_MARK) {
+    let conf = match stored::is_sentinel(text) {
         // A copy has been read already.
         true => Conf { text: text.to_owned(), ..Conf::default() },
         false => {
-            let version = Version::marked_in(&servers.nodes[from].conf).unwrap_or_default();
+            let version = stored::version(&servers.nodes[from].conf).unwrap_or_default();
             let mut conf = conf::read(text, &path, &[], &Chosen { version, ..Chosen::default() });
             // The note on the node that it stands beside covers it.
             conf.chosen.note.clear();

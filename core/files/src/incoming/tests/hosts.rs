@@ -8,7 +8,7 @@ fn texts(files: &[(String, String)]) -> Incoming {
 
 /// The name and address of each node, as the simulator gets them.
 fn places(files: &[(String, String)]) -> Vec<String> {
-    let setup = finished(servers(&texts(files)).build(1).unwrap()).setup;
+    let setup = finished(servers(&texts(files)).build(1).unwrap()).setup();
     setup.check().unwrap();
     setup.nodes.iter().map(|node| format!("{} {}", node.name, node.ip)).collect()
 }

@@ -7,7 +7,7 @@ fn outcome(files: &[(&str, String)], node: &str) -> (bool, String) {
     let files: Vec<(&str, &[u8])> = files.iter().map(|(path, text)| (*path, text.as_bytes())).collect();
     let servers = servers(&brought(&files));
     let ready = finished(servers.build(1).unwrap());
-    let mut world = World::restore(Setup { formation: None, ..ready.setup }, &ready.images, 0).unwrap();
+    let mut world = World::restore(Setup { formation: None, ..ready.setup() }, &ready.images, 0).unwrap();
     world.run_for(100_000);
     // This client needs no password, so protected mode is the only possible error.
     let is_denied = matches!(ask(&world, node, "PING"), Value::Error(_));

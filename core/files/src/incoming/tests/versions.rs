@@ -64,7 +64,7 @@ fn an_export_and_its_dumps_keep_their_versions() {
     assert!(compose.contains("image: valkey/valkey:9.1.0\n    command: [\"valkey-server\""), "{compose}");
     let dump = mixed.read_file("B1", "dump.rdb").unwrap();
     let ready = spread(&brought(&[("dump.rdb", &dump)]).keys, Choice::default());
-    assert_eq!(ready.setup.versions(), [Version::Valkey9]);
+    assert_eq!(ready.setup().versions(), [Version::Valkey9]);
     assert_eq!(super::text(&ask(&world(&ready), "A1", "GET color")), "blue");
 }
 

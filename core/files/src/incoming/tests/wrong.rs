@@ -132,7 +132,7 @@ proptest! {
             {
                 while build.step().is_ok_and(|progress| !progress.finished) {}
                 let ready = build.finish();
-                prop_assert!(World::restore(ready.setup, &ready.images, 0).is_ok());
+                prop_assert!(World::restore(ready.setup(), &ready.images, 0).is_ok());
             }
         }
     }

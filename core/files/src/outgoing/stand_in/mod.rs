@@ -58,9 +58,7 @@ impl Secrets {
     /// Those in the manifest of a setup; none if it has no manifest.
     pub fn in_setup(setup: &Setup) -> Secrets {
         let mut passwords = Passwords::default();
-        if setup.has_manifest() {
-            setup.manifest().iter().for_each(|it| passwords.learn_manifest(&it.0, std::iter::empty()));
-        }
+        setup.manifest().iter().for_each(|it| passwords.learn_manifest(&it.0, std::iter::empty()));
         Secrets(Some(Box::new(passwords)).filter(|it| !it.is_empty()))
     }
 
@@ -132,9 +130,8 @@ impl<'a> StandIn<'a> {
         let fullest = views.max_by_key(|view| view.slots_assigned);
         let owned = fullest.map(|view| view.nodes.into_iter().flat_map(|node| node.slots).collect());
         let mut passwords = Passwords::default();
-        if world.has_pods() {
-            let manifest = world.first_setup().manifest().map(|it| it.0).unwrap_or_default();
-            passwords.learn_manifest(&manifest, world.setup().nodes.iter().map(|node| node.name.as_str()));
+        if let Some((manifest, _)) = world.deployment().manifest() {
+            passwords.learn_manifest(manifest, world.setup().nodes.iter().map(|node| node.name.as_str()));
             passwords.learn_from_run(world);
         }
         StandIn { world, passwords, owned }
@@ -185,7 +182,7 @@ impl<'a> StandIn<'a> {
     /// Puts the manifest back where it was among the comments that are gone: after the first node's port.
     fn put_manifest_into(&mut self, setup: &mut Setup) {
         let (Some((manifest, options)), Some(first)) =
-            (self.world.first_setup().manifest(), setup.nodes.first_mut())
+            (self.world.deployment().manifest(), setup.nodes.first_mut())
         else {
             return;
         };
@@ -196,7 +193,7 @@ impl<'a> StandIn<'a> {
         });
         let at =
             port_end.filter(|it| it.1.starts_with("port ")).map(|it| it.0).next().unwrap_or(first.conf.len());
-        first.conf.insert_str(at, &carry(&self.passwords.in_manifest(&manifest), options));
+        first.conf.insert_str(at, &carry(&self.passwords.in_manifest(manifest), options));
     }
 
     /// A node's nodes.conf, configuration and users, and one dump for each of its datasets. All other files are left out.

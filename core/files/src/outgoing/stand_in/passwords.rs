@@ -7,9 +7,7 @@ use crate::release::Release;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::resp::{encode_command, split_requests};
-use vitrine_core::sim::marks;
-use vitrine_core::sim::model::Gaps;
-use vitrine_core::version::Version;
+use vitrine_core::sim::stored;
 use vitrine_data::secrets::{Secret, secrets};
 
 #[derive(Clone, Default)]
@@ -130,13 +128,7 @@ impl Passwords {
 
     /// A configuration. Its comments go, because old passwords stand in them. Its gaps, its labels, its version and its machine stay.
     pub fn in_conf(&mut self, text: &str) -> String {
-        let is_mark = |line: &str| {
-            Gaps::is_marked(line)
-                || crate::labels::is_of_compose(line)
-                || Release::recorded_in(line).is_some()
-                || Version::name_in_mark(line).is_some()
-                || (marks::is_mark(line) && marks::check(line).is_ok())
-        };
+        let is_mark = |line: &str| stored::is_shareable(line) || Release::recorded_in(line).is_some();
         let is_kept = |(at, line): &(usize, &str)| {
             (*at == 0 && line.starts_with("#!"))
                 || is_mark(line)

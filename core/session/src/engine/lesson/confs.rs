@@ -4,10 +4,9 @@ use std::rc::Rc;
 use vitrine_core::config::{Config, ConfigError, table};
 use vitrine_core::host::{ScriptEnd, ScriptStart, SentinelHost};
 use vitrine_core::sentinel::Sentinel;
-use vitrine_core::sim::ProgramKind;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::scenario::{Command, nearest};
-use vitrine_core::version::Version;
+use vitrine_core::sim::{ProgramKind, stored};
 use vitrine_protocol::lesson::markdown::Problem;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 
@@ -51,7 +50,7 @@ fn mistake(program: ProgramKind, conf: &str, text: &str, from: u32) -> Option<Pr
     // Quotes are escaped when a redis.conf is written on one line.
     let start = wrong.split('"').next().unwrap_or(name);
     let line = lines().find(|(_, line)| line.contains(start)).map_or(from, |(number, _)| number);
-    let version = Version::marked_in(conf).unwrap_or_default();
+    let version = stored::version(conf).unwrap_or_default();
     let is_known =
         name.eq_ignore_ascii_case("sentinel") || table::lookup_in(version, name.as_bytes()).is_some();
     let advice = match nearest(name, table::directives_of(version).map(|directive| directive.name)) {
@@ -84,8 +83,8 @@ pub fn in_lines(lesson: &Lesson, text: &str) -> Option<Problem> {
     all.find_map(|(number, command)| {
         let (name, conf) = written_by(command)?;
         let node = lesson.world.setup.nodes.iter().find(|node| node.name == name);
-        let version = Version::marked_in(conf).or(node.map(|node| node.version())).unwrap_or_default();
-        let conf = format!("{conf}\n{}", version.mark());
+        let version = stored::version(conf).or(node.map(|node| node.version())).unwrap_or_default();
+        let conf = format!("{conf}\n{}", stored::version_line(version));
         mistake(node.map(|node| node.program()).unwrap_or_default(), &conf, text, number)
     })
 }

@@ -10,13 +10,13 @@ use super::versions::{self, Choices};
 use super::{Command, Scenario, TIME_US_MAX, TimedCommand, WALL_US_MAX, When, cost_model, kubernetes};
 use crate::config::SENTINEL_PORT;
 use crate::cost::{CostModel, CpuCosts};
-use crate::sim::compat::marks::Mark;
-use crate::sim::compat::sentinels::{CONF_MARK, Monitor, SENTINELS_MAX, default_ip};
+use crate::sim::compat::sentinels::{Monitor, SENTINELS_MAX, default_ip};
 use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::compat::stored;
 use crate::sim::model::deployment::{CONF_LEN_MAX, Formation, NAME_LEN_MAX, NODES_MAX, Shard, is_shared};
 use crate::sim::model::files::FileBody;
 use crate::sim::model::hardware::{DiskSetup, NetSetup};
-use crate::sim::model::machine::{Machine, MachineChange};
+use crate::sim::model::machine::MachineChange;
 use Group as G;
 use Part::{Arg, Opt, Word};
 use serde::{Deserialize, Serialize};
@@ -638,16 +638,16 @@ impl Building {
         self.need_nodes();
         let nodes = &mut self.setup.nodes;
         let mut total: usize = nodes.iter().map(|n| n.conf.len()).sum();
-        Machine::marked_in(text)?;
-        let has_mark = Mark::Version.last_words(text).is_some();
+        stored::machine(text)?;
+        let has_mark = stored::names_version(text);
         for at in
             nodes.iter_mut().filter(|n| node.map_or_else(|| n.program().holds_data(), |name| name == n.name))
         {
             self.versions.before_conf(at, add, has_mark);
             if !add {
                 // A Sentinel stays one.
-                let is_marked = at.conf.starts_with(CONF_MARK) && !text.starts_with("#!");
-                at.conf.truncate(if is_marked { CONF_MARK.len() } else { 0 });
+                let stays = stored::is_sentinel(&at.conf) && !stored::names_program(text);
+                at.conf = if stays { stored::for_sentinel("") } else { String::new() };
             } else if !at.conf.is_empty() && !at.conf.ends_with('\n') {
                 at.conf.push('\n');
             }

@@ -4,6 +4,7 @@ use crate::config::Config;
 use crate::resp::quoting::quote;
 use crate::sim::compat::sentinels::{MASTER_NAME, Monitor, SENTINELS_MAX};
 use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::compat::stored;
 use crate::sim::compat::versions::marked;
 use crate::sim::model::deployment::NODES_MAX;
 use crate::version::Version;
@@ -93,7 +94,7 @@ impl Options {
 
     pub(super) fn setup(&self) -> Result<Setup, String> {
         let mut setup = self.nodes()?;
-        if let Some(version) = Version::marked_in(&self.conf) {
+        if let Some(version) = stored::version(&self.conf) {
             setup.nodes.iter_mut().for_each(|node| node.conf = marked(&node.conf, version));
         }
         Ok(setup)

@@ -25,7 +25,7 @@ mod view;
 mod volumes;
 
 pub use crate::sim::clients::terminal::shell::{ShellResult, is_kubectl};
-pub use crate::sim::compat::manifest::{ACCEPT_GAPS, MARK, accepts_gaps, carry};
+pub use crate::sim::compat::manifest::{ACCEPT_GAPS, accepts_gaps, carry};
 pub use crate::sim::model::deployment::{Addresses, Options};
 pub use crate::sim::model::observation::KUBERNETES_PREFIX as LOG_PREFIX;
 pub use vitrine_kubernetes::kubectl;
@@ -270,7 +270,7 @@ impl Kubernetes<'_> {
     /// The operator forms a cluster once its servers run.
     fn form_pods(&mut self) {
         let Some(formation) =
-            self.hosts().setup.formation.as_ref().filter(|_| self.runtime.clients().former.is_none())
+            self.hosts().deployment.formation.as_ref().filter(|_| self.runtime.clients().former.is_none())
         else {
             return;
         };

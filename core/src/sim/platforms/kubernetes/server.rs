@@ -6,14 +6,12 @@ use super::services::service_address;
 use super::tasks::{Place, Wait};
 use super::{Cluster, Kind, Kubernetes};
 use crate::config::text::split_args;
-use crate::sim::compat::marks;
-use crate::sim::compat::sentinels::CONF_MARK;
 use crate::sim::compat::versions::marked;
+use crate::sim::compat::{marks, stored};
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::faults;
-use std::rc::Rc;
 use vitrine_kubernetes::container::{Environment, Server};
 use vitrine_kubernetes::image::{Family, Image};
 use vitrine_kubernetes::path::join;
@@ -117,9 +115,8 @@ impl Kubernetes<'_> {
         let allows_channels = !image.is_valkey() && image.release().is_some_and(|release| release.0 == 6);
         let (directives, comments) = self.cluster().added_conf(self.hosts(), node);
         // A file that a server has rewritten has the marks of its last start.
-        let own = marks::strip(server.conf.strip_prefix(CONF_MARK).unwrap_or(&server.conf));
-        let mark = if server.is_sentinel { CONF_MARK } else { "" };
-        let mut conf = format!("{mark}{}\n{directives}", own.trim_end());
+        let own = marks::strip(stored::without_program(&server.conf));
+        let mut conf = stored::for_program(kind, &format!("{}\n{directives}", own.trim_end()));
         let folder = values_of(&conf, "dir").fold(server.folder.clone(), |folder, dir| join(&folder, &dir));
         if values_of(&conf, "dir").last().as_ref() != Some(&folder) {
             conf += &format!("dir {}\n", crate::config::text::quote(folder.as_bytes()));
@@ -140,8 +137,9 @@ impl Kubernetes<'_> {
         }
         self.mount_for_server(place, node, &conf, server.conf_path.as_deref(), &folder);
         // Workloads and panels read ports, passwords and the mode from the setup.
-        Rc::make_mut(&mut self.hosts_mut().setup).nodes[node.0 as usize].conf =
-            machine.mark(&(conf + &comments));
+        let mut started = self.hosts().setup.nodes[node.0 as usize].clone();
+        started.conf = stored::with_machine(&(conf + &comments), &machine);
+        self.hosts_mut().deploy(node, started);
         self.run_mut(place).into_iter().for_each(|run| run.forwards_signals = server.gets_signals);
         self.hosts_mut().procs[node].has_conf_file = server.conf_path.is_some();
         self.await_until(id, Wait::Server, u64::MAX);

@@ -4,11 +4,10 @@
 
 use super::volumes::data_folder;
 use super::{Cluster, Kubernetes, Manifest, Pods};
-use crate::sim::compat::manifest::{carry, without_manifest};
-use crate::sim::compat::marks;
-use crate::sim::compat::sentinels::CONF_MARK;
+use crate::sim::compat::manifest::{additions, carry, without_manifest};
 use crate::sim::compat::setup::{NodeSetup, Setup};
-use crate::sim::model::deployment::{Addresses, Options};
+use crate::sim::compat::stored;
+use crate::sim::model::deployment::{Addresses, Options, Platform};
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::hosts::Hosts;
@@ -34,20 +33,16 @@ pub(super) fn nodes_of(workload: &Workload, ordinal: u32) -> Vec<(&Container, St
     let mut nodes: Vec<(&Container, String, String)> = Vec::new();
     for container in containers {
         let name = if nodes.is_empty() { pod.clone() } else { format!("{pod}-{}", container.name) };
-        let (mark, port) = if container.role == Role::Sentinel { (CONF_MARK, 26379) } else { ("", 6379) };
+        let (program, port) = if container.role == Role::Sentinel {
+            (ProgramKind::Sentinel, 26379)
+        } else {
+            (ProgramKind::Redis, 6379)
+        };
         // The nodes of a pod share an address, so a setup needs different ports for them.
         let port = port + nodes.iter().filter(|it| it.0.role == container.role).count();
-        nodes.push((container, name, format!("{mark}port {port}\n")));
+        nodes.push((container, name, stored::for_program(program, &format!("port {port}\n"))));
     }
     nodes
-}
-
-/// Splits what a node's configuration in the setup has beyond its first one: directives, and comments that are no marks.
-fn additions(conf: &str) -> (String, String) {
-    let conf = marks::strip(&without_manifest(conf));
-    let added = conf.strip_prefix(CONF_MARK).unwrap_or(&conf).lines();
-    let added = added.skip_while(|line| line.starts_with("port ")).map(|line| format!("{line}\n"));
-    added.partition(|line| !line.starts_with('#'))
 }
 
 impl Setup {
@@ -89,9 +84,9 @@ impl Setup {
                 None => nodes.push(old.clone()),
             }
         }
-        nodes.iter_mut().for_each(|node| node.conf = without_manifest(&node.conf));
-        nodes[0].conf += &carry(manifest, options);
-        Ok(Setup { nodes, ..self.clone() })
+        let mut setup = Setup { nodes, ..self.clone() };
+        setup.set_manifest(manifest, options);
+        Ok(setup)
     }
 }
 
@@ -105,8 +100,8 @@ impl Pods {
             };
             let (process, (directives, comments)) =
                 (&hosts.procs[index], self.cluster().added_conf(hosts, index));
-            let mark = if process.kind == ProgramKind::Sentinel { CONF_MARK } else { "" };
-            node.conf = process.machine.mark(&format!("{mark}port {}\n{directives}{comments}", process.port));
+            let conf = format!("port {}\n{directives}{comments}", process.port);
+            node.conf = stored::with_machine(&stored::for_program(process.kind, &conf), &process.machine);
         }
         if let Some(first) = setup.nodes.first_mut() {
             first.conf += &carry(&self.manifest_text().unwrap_or_default(), self.cluster().options);
@@ -142,7 +137,10 @@ impl Kubernetes<'_> {
     /// Creates the state of Kubernetes if the setup has a manifest. The nodes exist, and none has started.
     #[inline(never)]
     pub fn begin_pods(&mut self) -> Result<(), String> {
-        let Some((text, options)) = self.hosts().setup.manifest() else { return Ok(()) };
+        let Platform::Kubernetes { manifest: text, options } = self.hosts().deployment.platform.clone()
+        else {
+            return Ok(());
+        };
         let manifest = Rc::new(Manifest::parse(&text)?);
         let apart = manifest
             .workloads
@@ -151,7 +149,7 @@ impl Kubernetes<'_> {
         let needed = apart.map(|workload| workload.replicas as usize + 1).max().unwrap_or(0).max(3);
         self.runtime.pods_mut().cluster = Some(Box::new(Cluster {
             manifest: manifest.clone(),
-            text: Some(text.into()),
+            text: Some(text),
             options,
             slots: Vec::new(),
             changed_us: 0,

@@ -179,7 +179,7 @@ impl Pods {
     pub fn open_pod_gap(&self, hosts: &Hosts) -> Option<String> {
         // Every scenario asks, and must not make the page load the code for pods.
         self.cluster.as_ref()?;
-        let gap = self.pod_gaps().next().filter(|_| !hosts.origin.setup.accepts_gaps())?;
+        let gap = self.pod_gaps().next().filter(|_| !hosts.deployment.accepts_gaps)?;
         Some(format!(
             "{gap} To accept what is not simulated, add the line `{}` to the manifest.",
             super::ACCEPT_GAPS

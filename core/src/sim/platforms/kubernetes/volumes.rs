@@ -11,8 +11,7 @@ use super::server::values_of;
 use super::tasks::Place;
 use super::{Cluster, Kubernetes};
 use crate::persist::crc64::crc64;
-use crate::sim::compat::marks;
-use crate::sim::compat::sentinels::CONF_MARK;
+use crate::sim::compat::{marks, stored};
 use crate::sim::model::deployment::CONF_PATH;
 use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
@@ -61,7 +60,7 @@ fn root_of(template: &Template, volume: &str) -> Option<String> {
 /// What a server's copy of a file holds, without the simulator's marks.
 fn unmarked(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
-    marks::strip(text.strip_prefix(CONF_MARK).unwrap_or(&text))
+    marks::strip(stored::without_program(&text))
 }
 
 fn as_file(path: &str, len: u64, read: impl FnOnce() -> Option<Vec<u8>>) -> File {

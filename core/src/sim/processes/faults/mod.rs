@@ -6,7 +6,7 @@
 pub(crate) mod check;
 pub(crate) mod partition;
 
-use crate::sim::compat::fault::Fault;
+use crate::sim::compat::fault::{Fault, released_scope};
 use crate::sim::machines::net::dns::Addresses;
 use crate::sim::machines::net::rules::Rule;
 use crate::sim::machines::queue::Ev;
@@ -258,7 +258,7 @@ pub(crate) fn active_faults(hosts: &Hosts) -> Vec<FaultEntry> {
     let entry = |active: &Active| FaultEntry {
         number: active.number,
         fault: active.fault.clone().into(),
-        scope: Fault::from(active.fault.clone()).scope(),
+        scope: released_scope(&active.fault),
         since_us: active.since_us,
         until_us: active.until_us,
         text: fault_text(hosts, active),

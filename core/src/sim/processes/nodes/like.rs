@@ -1,6 +1,7 @@
 //! The configuration of a new node as a copy of another node's, without what belongs to that one alone.
 
 use crate::config::text::split_args;
+use crate::sim::compat::stored;
 
 /// Directives that name a node's own place.
 const OWN: [&str; 13] = [
@@ -40,7 +41,8 @@ pub(super) struct Numbers {
 /// The copy. It follows the model's master only if `keeps_master`.
 pub(super) fn copy(conf: &str, numbers: &Numbers, keeps_master: bool) -> String {
     let mut lines = conf.lines().peekable();
-    let mark = lines.next_if(|line| line.starts_with("#!")).map_or(String::new(), |mark| format!("{mark}\n"));
+    let mark =
+        lines.next_if(|line| stored::names_program(line)).map_or(String::new(), |mark| format!("{mark}\n"));
     let mut out = format!("{mark}port {}\n", numbers.port.1);
     for line in lines {
         let words = split_args(line.trim().to_ascii_lowercase().as_bytes()).unwrap_or_default();

@@ -6,11 +6,11 @@
 mod like;
 
 use crate::config::Config;
-use crate::sim::compat::marks::{Mark, own_conf};
+use crate::sim::compat::marks::own_conf;
+use crate::sim::compat::stored;
 use crate::sim::compat::versions::marked;
 use crate::sim::model::deployment::is_shared;
 use crate::sim::model::ids::NodeId;
-use crate::sim::model::machine::MachinePart;
 use crate::sim::model::op::NewNode;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::hosts::Hosts;
@@ -38,14 +38,14 @@ pub(crate) fn conf_of_new(hosts: &Hosts, new: &NewNode, model: Option<NodeId>) -
             node: (model.0 + 1, hosts.procs.len() as u32 + 1),
         };
         // A new node has no data.
-        let conf = Mark::Machine(MachinePart::Size).strip(&hosts.conf_on_disk(model));
+        let conf = stored::without_size(&hosts.conf_on_disk(model));
         like::copy(&conf, &numbers, new.like.is_some())
     });
     if let Some(own) = &new.conf {
         conf.push_str(own);
-        if let Some(version) = crate::version::Version::marked_in(&conf) {
+        if let Some(version) = stored::version(&conf) {
             conf = marked(&conf, version);
-        } else if model.is_none() && Mark::Version.last_words(&conf).is_none() {
+        } else if model.is_none() && !stored::names_version(&conf) {
             conf = on_usual_version(hosts, conf);
         }
         if !conf.is_empty() && !conf.ends_with('\n') {

@@ -11,11 +11,11 @@ pub use crate::node::scale::{SizeEstimate, SizeProgress, SizeTask, SizeView, Syn
 use crate::host::ConnId;
 use crate::node::scale::Surroundings;
 use crate::persist::ballast::Ballast;
+use crate::sim::compat::properties::MarkChange;
 use crate::sim::machines::disk::Completion;
 use crate::sim::machines::queue::ConnRef;
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::Size;
-use crate::sim::processes::conf::MarkChange;
 use crate::sim::processes::hosts::Hosts;
 
 /// How long a node that no formation names may take to find its place in a shard, in microseconds.
@@ -83,7 +83,7 @@ impl Sizes {
             return;
         }
         hosts.procs.iter_mut().for_each(|process| process.disk.count_ballast());
-        for shard in hosts.setup.clone().formation.iter().flat_map(|formation| &formation.shards) {
+        for shard in hosts.deployment.clone().formation.iter().flat_map(|formation| &formation.shards) {
             let nodes: Vec<NodeId> = shard.nodes.iter().filter_map(|name| hosts.node_index(name)).collect();
             nodes.iter().skip(1).for_each(|&replica| self.join_shard(hosts, replica, nodes[0]));
         }
@@ -97,7 +97,7 @@ impl Sizes {
         update_surroundings(hosts, index);
         let process = &mut hosts.procs[index];
         if process.starts == 1 && is_untouched {
-            let mut shards = hosts.setup.formation.iter().flat_map(|formation| &formation.shards);
+            let mut shards = hosts.deployment.formation.iter().flat_map(|formation| &formation.shards);
             let is_planned = shards.any(|shard| shard.nodes.contains(&process.name));
             process
                 .node_mut()

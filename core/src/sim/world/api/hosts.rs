@@ -8,6 +8,7 @@ use crate::sentinel::view::{MasterView, Place, SentinelView};
 use crate::sim::compat::action::{Action, ActionRecord};
 use crate::sim::compat::setup::Setup;
 use crate::sim::compat::versions::{distinct, phrase};
+use crate::sim::model::deployment::{Deployment, NodeSpec};
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::Machine;
 use crate::sim::model::observation::Observation;
@@ -131,6 +132,24 @@ impl World {
         &self.hosts.setup
     }
 
+    /// What is deployed. Its nodes are those of [`World::setup`].
+    #[doc(hidden)]
+    pub fn deployment(&self) -> &Deployment {
+        &self.hosts.deployment
+    }
+
+    /// One node of [`World::deployment`].
+    #[doc(hidden)]
+    pub fn spec(&self, node: u32) -> &NodeSpec {
+        &self.hosts.deployment.nodes[node as usize]
+    }
+
+    /// The version of a node's next start. `None` if nothing has named one, so that it is only the default.
+    #[doc(hidden)]
+    pub fn installed_version(&self, node: u32) -> Option<Version> {
+        self.hosts.procs.get(node as usize)?.installed
+    }
+
     /// The setup that the world began with: without the nodes that were added since, and with those that were removed.
     pub fn first_setup(&self) -> &Setup {
         &self.hosts.origin.setup
@@ -246,12 +265,6 @@ impl World {
             .filter(|zone| !zone.is_machine && !self.pods.has_pods())
             .map(|zone| action(zone).into())
             .collect()
-    }
-
-    /// What returns at every start of a node: the names of directives, and [`WHOLE_FILE`].
-    #[doc(hidden)]
-    pub fn startup_marks(&self, node: u32) -> Vec<&str> {
-        self.hosts.procs[node as usize].startup_marks().iter().map(String::as_str).collect()
     }
 
     /// The active faults, in the order in which they began.

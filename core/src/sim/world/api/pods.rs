@@ -137,7 +137,7 @@ impl World {
 
     /// All gaps: those of the deployment, of its pods, and of the files on its disks. So replacing a file removes none.
     pub fn gaps(&self) -> Gaps {
-        let mut gaps = Gaps::in_setups(&[self.first_setup(), self.setup()]);
+        let mut gaps = self.deployment().gaps.clone();
         let mut files: Vec<String> = self.hosts.ids().map(|node| self.hosts.conf_on_disk(node)).collect();
         if self.has_pods() {
             gaps.append(self.pod_gaps().cloned().collect::<Gaps>().without(&gaps));

@@ -1,7 +1,8 @@
 //! What a service has that is not simulated is a gap. Its harmless counterpart is none.
 
 use super::servers;
-use vitrine_core::sim::startup::MARK;
+
+const MARK: &str = "# vitrine: at every start: ";
 
 /// Returns three cluster nodes. `#` stands for the number of the node.
 fn cluster(before: &str, options: &str, rest: &str) -> String {

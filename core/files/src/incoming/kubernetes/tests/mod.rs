@@ -82,7 +82,7 @@ fn start(mut world: World) -> World {
 /// The world of an offer, from the text that the page stores.
 fn world_of(servers: &Servers) -> World {
     let ready = servers.build(1).unwrap().finish();
-    let text = Scenario::new(ready.setup).to_text();
+    let text = Scenario::new(ready.setup()).to_text();
     assert!(text.contains("\nkubernetes <<END\n"), "{text}");
     let setup = for_first_start(Scenario::parse(&text).unwrap().setup);
     start(World::restore(setup.clone(), &ready.images, setup.wall_us).unwrap())

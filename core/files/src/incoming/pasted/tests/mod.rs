@@ -73,7 +73,8 @@ fn start(servers: &Servers) -> World {
     let mut build = servers.build(1).unwrap();
     while !build.step().unwrap().finished {}
     let ready = build.finish();
-    let mut world = World::restore(Setup { formation: None, ..ready.setup }, &ready.images, 1 << 50).unwrap();
+    let mut world =
+        World::restore(Setup { formation: None, ..ready.setup() }, &ready.images, 1 << 50).unwrap();
     world.run_for(15_000_000);
     world
 }

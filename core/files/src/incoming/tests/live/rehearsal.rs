@@ -81,7 +81,7 @@ fn the_ledger_counts_what_the_nodes_have_after_a_failover_a_reshard_and_a_restor
     let files = files_of_real_servers();
     let files: Vec<(&str, &[u8])> = files.iter().map(|(path, bytes)| (path.as_str(), &bytes[..])).collect();
     let ready = finished(servers(&brought(&files)).build(3).unwrap());
-    let setup = Setup { formation: None, ..ready.setup };
+    let setup = Setup { formation: None, ..ready.setup() };
     let mut world = World::restore(setup, &ready.images, NOW_MS as u64 * 1000).unwrap();
     world.keep_searchable_ledger();
     world.record_history(true);

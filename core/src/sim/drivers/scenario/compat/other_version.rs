@@ -1,9 +1,9 @@
 //! The same scenario on another server version.
 
 use super::versions::expected;
-use super::{Command, Condition, Head, Scenario};
 use crate::sim::compat::action::Action;
 use crate::sim::compat::versions::without_marks;
+use crate::sim::drivers::scenario::{Command, Condition, Head, Scenario};
 use crate::sim::machines::disk::same_file;
 use crate::sim::model::deployment::CONF_PATH;
 use crate::sim::model::files::FileBody;

@@ -2,28 +2,28 @@
 //!
 //! The released enums cannot grow, so each of these is a special value of an existing variant, which is printed in the new syntax again.
 
-use super::args::Args;
-use super::grammar::{Group, Kind, Part, Verb, row};
-use super::parts::{FOR, NODE, node};
-use super::{Command, Condition, Expect, Head, lex};
 use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::compat::versions::{marked, without_marks};
+use crate::sim::drivers::scenario::args::Args;
+use crate::sim::drivers::scenario::grammar::{Group, Kind, Part, Verb, row};
+use crate::sim::drivers::scenario::parts::{FOR, NODE, node};
+use crate::sim::drivers::scenario::{Command, Condition, Expect, Head, lex};
 use crate::sim::support::text::quote;
 use crate::version::Version;
 use Part::{Arg, Opt, Word};
 use vitrine_collections::OrdMap;
 
 /// The name of each version in commands and in sentences.
-pub(super) const NAMES: &[(&str, &str)] = &[
+pub(crate) const NAMES: &[(&str, &str)] = &[
     ("redis-7.0", "Redis 7.0"),
     ("redis-7.2", "Redis 7.2"),
     ("redis-8", "Redis 8.8"),
     ("valkey-9", "Valkey 9.1"),
 ];
 const VERSION: Part = Arg("version", Kind::Choice(NAMES));
-pub(super) const AS: Part = Opt(&[Word("as"), VERSION]);
+pub(crate) const AS: Part = Opt(&[Word("as"), VERSION]);
 /// `expect version` is a [`Condition::Config`] of this directive, which no server has.
-pub(super) const DIRECTIVE: &str = "vitrine-version";
+pub(crate) const DIRECTIVE: &str = "vitrine-version";
 
 /// The rows.
 #[rustfmt::skip] // as the table in verbs.rs
@@ -39,18 +39,18 @@ pub(crate) static ROWS: &[Verb] = &[
         })).keyed("expect-version"),
 ];
 
-pub(super) fn version_in(args: &Args) -> Option<Version> {
+pub(crate) fn version_in(args: &Args) -> Option<Version> {
     args.maybe_text("version")?.parse().ok()
 }
 
 /// Adds the options `conf` and `as`.
-pub(super) fn with_conf(args: Args, conf: Option<&String>, version: Option<Version>) -> Args {
+pub(crate) fn with_conf(args: Args, conf: Option<&String>, version: Option<Version>) -> Args {
     let name = version.map(|version| version.name().to_owned());
     args.opt_text("CONF", conf).opt_text("version", name.as_ref())
 }
 
 /// Returns the node and the version of an `expect version`.
-pub(super) fn expected(condition: &Condition) -> Option<(&str, Version)> {
+pub(crate) fn expected(condition: &Condition) -> Option<(&str, Version)> {
     let Condition::Config { node, directive, value } = condition else { return None };
     let version = value.parse::<Version>().ok().filter(|version| version.name() == value)?;
     (directive == DIRECTIVE).then_some((node, version))
@@ -64,7 +64,7 @@ fn head(version: Version, nodes: &[String]) -> Head {
 }
 
 /// Returns the version and the nodes of a header line `version`.
-pub(super) fn chosen_by(line: &Head) -> Option<(Version, Vec<String>)> {
+pub(crate) fn chosen_by(line: &Head) -> Option<(Version, Vec<String>)> {
     let Head::Conf { node: None, add: true, text } = line else { return None };
     let words = Version::name_in_mark(text)?;
     let (mut at, mut names) = (0, Vec::new());
@@ -79,7 +79,7 @@ pub(super) fn chosen_by(line: &Head) -> Option<(Version, Vec<String>)> {
 
 /// What the lines of a header have said about versions. It also applies to nodes and configurations that later lines define.
 #[derive(Default)]
-pub(super) struct Choices {
+pub(crate) struct Choices {
     all: Option<Version>,
     /// `None` for a node whose `conf` has its own mark.
     of_node: OrdMap<String, Option<Version>>,
@@ -114,7 +114,7 @@ impl Choices {
 }
 
 /// Returns a setup without the marks that `version` lines would write, and these lines.
-pub(super) fn extract(setup: &Setup) -> (Setup, Vec<Head>) {
+pub(crate) fn extract(setup: &Setup) -> (Setup, Vec<Head>) {
     let mut plain = setup.clone();
     let mut chosen = Vec::new();
     for node in &mut plain.nodes {

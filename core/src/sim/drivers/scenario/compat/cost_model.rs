@@ -3,14 +3,14 @@
 //! Recordings from before that line existed need model 1 to keep their hashes. So a recording without the line has model 1, every recording
 //! is written with it, and other scenarios have the newest model.
 
-use super::{Command, Condition, Head, Scenario, TimeCommand, TimedCommand, When};
 use crate::cost::CostModel;
+use crate::sim::drivers::scenario::{Command, Condition, Head, Scenario, TimeCommand, TimedCommand, When};
 
 /// [`Head`] cannot grow, so the line is a [`Head::Cpu`] of this kind of work.
-pub(super) const WORK: &str = "cost-model";
+pub(crate) const WORK: &str = "cost-model";
 
 /// Returns the model with a number.
-pub(super) fn numbered(number: u64) -> Result<CostModel, String> {
+pub(crate) fn numbered(number: u64) -> Result<CostModel, String> {
     u32::try_from(number).ok().and_then(CostModel::numbered).ok_or_else(|| {
         format!("there is no cost model {number}: use 1 or 2, or open the scenario where it was recorded")
     })
@@ -29,7 +29,7 @@ impl Scenario {
     }
 
     /// Returns the model that it has if its text names none.
-    pub(super) fn implied_cost_model(&self) -> CostModel {
+    pub(crate) fn implied_cost_model(&self) -> CostModel {
         // No recording from before model 2 declares a machine.
         let is_old =
             self.is_recording() && self.setup.nodes.iter().all(|node| node.machine() == Default::default());
@@ -37,7 +37,7 @@ impl Scenario {
     }
 
     /// Returns the line `cost-model`, unless the text can do without it.
-    pub(super) fn cost_model_line(&self) -> Option<Head> {
+    pub(crate) fn cost_model_line(&self) -> Option<Head> {
         let model = self.setup.cpu.model();
         let is_needed = self.is_recording() || model != CostModel::default();
         is_needed.then(|| Head::Cpu { work: WORK.to_owned(), ns: model.number().into() })

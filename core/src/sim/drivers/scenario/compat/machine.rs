@@ -1,12 +1,12 @@
 //! The lines `size`, `host` and `supervise`. They are actions; in a header they write the nodes' comments instead.
 
-use super::Command;
-use super::args::Args;
-use super::grammar::{Group, Part, Verb, render_parts, row};
-use super::matcher::Matcher;
 use crate::sim::compat::action::Action;
 use crate::sim::compat::marks::Mark;
 use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::drivers::scenario::Command;
+use crate::sim::drivers::scenario::args::Args;
+use crate::sim::drivers::scenario::grammar::{Group, Part, Verb, render_parts, row};
+use crate::sim::drivers::scenario::matcher::Matcher;
 use crate::sim::model::machine::MachinePart::{self, Host, Size, Supervisor};
 use crate::sim::model::machine::words::{FOR_ALL, FOR_NODE};
 use crate::sim::model::machine::{ALL_NODES, Machine, MachineChange};
@@ -14,7 +14,7 @@ use crate::sim::model::op::Op;
 
 /// The rows: for each part, that for a node and then that for all.
 #[rustfmt::skip] // as the table in verbs.rs
-pub(super) static ROWS: &[Verb] = &[
+pub(crate) static ROWS: &[Verb] = &[
     row(Group::Nodes, "size", FOR_NODE[Size as usize],
         "Declares the size, key count and write rate of a node's shard. Figures that you leave out stay as they are. Also works in the header.",
         "size A1 50GB keys 200M writes 20MB/s", |a| command(Size, a)),
@@ -41,7 +41,7 @@ fn command(part: MachinePart, args: &Args) -> Command {
 }
 
 /// Returns the row and the arguments of a change.
-pub(super) fn line_of(node: &str, change: &MachineChange) -> (&'static str, Args) {
+pub(crate) fn line_of(node: &str, change: &MachineChange) -> (&'static str, Args) {
     let row = &ROWS[change.part() as usize * 2 + usize::from(node == ALL_NODES)];
     (row.key, change.args().text("NODE", node))
 }
@@ -64,7 +64,7 @@ pub(crate) fn show_words(parts: &[Part], args: &Args) -> String {
 }
 
 /// Writes the comments that a line of a header stands for.
-pub(super) fn apply(setup: &mut Setup, name: &str, change: &MachineChange) -> Result<(), String> {
+pub(crate) fn apply(setup: &mut Setup, name: &str, change: &MachineChange) -> Result<(), String> {
     if name != ALL_NODES && !setup.nodes.iter().any(|node| node.name == name) {
         return Err(format!("`{}` needs the name of a node, or `all`", change.part().verb()));
     }
@@ -79,7 +79,7 @@ pub(super) fn apply(setup: &mut Setup, name: &str, change: &MachineChange) -> Re
 }
 
 /// Removes the comments that header lines would write, and returns these lines.
-pub(super) fn extract(setup: &mut Setup) -> Vec<Command> {
+pub(crate) fn extract(setup: &mut Setup) -> Vec<Command> {
     let mut lines = Vec::new();
     for &part in MachinePart::ALL.iter().rev() {
         let changes: Vec<_> = setup.nodes.iter_mut().map(|node| take(node, part)).collect();

@@ -1,10 +1,10 @@
 //! The lines `kubernetes` and `kubectl`. The released enums cannot grow, so each is a special value of an existing variant.
 
-use super::args::Args;
-use super::grammar::{Group, Kind, Part, Verb, render, row};
-use super::{Command, Head, Whom};
 use crate::sim::compat::manifest::{carried_by, carry};
 use crate::sim::compat::setup::Setup;
+use crate::sim::drivers::scenario::args::Args;
+use crate::sim::drivers::scenario::grammar::{Group, Kind, Part, Verb, render, row};
+use crate::sim::drivers::scenario::{Command, Head, Whom};
 use crate::sim::model::deployment::{Addresses, Options};
 use Part::{Arg, Opt, Word};
 
@@ -15,7 +15,7 @@ const ADDRESSES: &[(&str, &str)] = &[
 
 /// The rows.
 #[rustfmt::skip] // as the table in verbs.rs
-pub(super) static ROWS: &[Verb] = &[
+pub(crate) static ROWS: &[Verb] = &[
     row(Group::Head, "kubernetes", &[
             Opt(&[Word("machines"), Arg("COUNT", Kind::Number(u8::MAX as u64))]), Opt(&[Word("ips"), Arg("ips", Kind::Choice(ADDRESSES))]),
             Arg("MANIFEST", Kind::Block)],
@@ -30,12 +30,12 @@ pub(super) static ROWS: &[Verb] = &[
 ];
 
 /// Returns the manifest of a header line `kubernetes`.
-pub(super) fn manifest_in(line: &Head) -> Option<(String, Options)> {
+pub(crate) fn manifest_in(line: &Head) -> Option<(String, Options)> {
     let Head::Conf { node: None, add: false, text } = line else { return None };
     carried_by(text).filter(|(manifest, options)| carry(manifest, *options) == *text)
 }
 
-pub(super) fn args_of(manifest: &str, options: Options) -> Args {
+pub(crate) fn args_of(manifest: &str, options: Options) -> Args {
     let addresses = options.addresses.word().map(str::to_owned);
     Args::new()
         .opt_num("COUNT", options.machines)
@@ -44,12 +44,12 @@ pub(super) fn args_of(manifest: &str, options: Options) -> Args {
 }
 
 /// Returns the arguments of a line that is printed as `kubectl`.
-pub(super) fn kubectl_line<'a>(whom: &Whom, line: &'a str) -> Option<&'a str> {
+pub(crate) fn kubectl_line<'a>(whom: &Whom, line: &'a str) -> Option<&'a str> {
     line.strip_prefix("kubectl ").filter(|_| *whom == Whom::Cluster)
 }
 
 /// Writes the line `kubernetes` if it gives a setup its nodes. Returns the configurations that it gives them.
-pub(super) fn print(setup: &Setup, out: &mut String) -> Option<Vec<String>> {
+pub(crate) fn print(setup: &Setup, out: &mut String) -> Option<Vec<String>> {
     let (manifest, options) = setup.manifest()?;
     let made = Setup::of_manifest(setup.seed, &manifest, options).ok()?.nodes;
     let mut pairs = made.iter().zip(&setup.nodes);

@@ -1,0 +1,95 @@
+//! The comments that store a [`Container`]. Stored clusters have them, so their words must not change.
+
+use super::push_line;
+use crate::sim::model::deployment::{ConfMount, Container, ResolvesOnce, Storage};
+
+const SERVICE: &str = "# Compose service: ";
+const NAME: &str = "# Docker container: ";
+const IMAGE: &str = "# Compose image: ";
+const PROGRAM: &str = "# Compose program: ";
+const DEPENDENCIES: &str = "# Compose dependencies: ";
+const CONF: &str = "# Container configuration: ";
+const FILE: &str = "# Compose file: ";
+const LABELS: [&str; 7] = [SERVICE, NAME, IMAGE, PROGRAM, DEPENDENCIES, CONF, FILE];
+/// The start of each comment, which identifies it, and its rest.
+const LOOKUPS: [(ResolvesOnce, &str, &str); 2] = [
+    (ResolvesOnce::InScript, "# The container looks up", " an address. Here Sentinel does that."),
+    (ResolvesOnce::BeforeRedis6_2, "# Before Redis 6.2", ", Sentinel always resolves hostnames."),
+];
+/// The word for each storage.
+const WORDS: [(Storage, &str); 6] = [
+    (Storage::Nowhere, "none"),
+    (Storage::Template, "template"),
+    (Storage::File, "file"),
+    (Storage::Folder, "folder"),
+    (Storage::Volume, "volume"),
+    (Storage::Layer, "layer"),
+];
+const READ_ONLY: &str = "read-only";
+const SHARED: &str = "shared";
+
+/// Returns false if Docker would refuse a name.
+fn allows(label: &str, name: &str) -> bool {
+    let signs = if [NAME, SERVICE].contains(&label) { "_.-" } else { "_.-:/@ " };
+    name.chars().all(|c| c.is_ascii_alphanumeric() || signs.contains(c))
+}
+
+/// Returns true if a line describes a service of a Compose file, and holds no other text.
+pub fn is_of_compose(line: &str) -> bool {
+    let line = line.lines().next().unwrap_or_default();
+    LABELS.iter().any(|label| line.strip_prefix(label).is_some_and(|name| allows(label, name)))
+}
+
+pub(super) fn is_comment(line: &str) -> bool {
+    LABELS.into_iter().chain(LOOKUPS.map(|it| it.1)).any(|start| line.starts_with(start))
+}
+
+impl Container {
+    pub(super) fn decode(conf: &str) -> Container {
+        let [service, name, image, program, dependencies, mount, file] = LABELS
+            .map(|label| conf.lines().rev().find_map(|line| line.strip_prefix(label)).map(str::to_owned));
+        let dependencies = dependencies.iter().flat_map(|list| list.split(' ')).map(str::to_owned).collect();
+        let resolves_once = LOOKUPS.into_iter().find(|it| conf.contains(it.1)).map(|it| it.0);
+        let conf = mount.as_deref().and_then(ConfMount::decode);
+        Container { name, service, image, program, dependencies, conf, file, resolves_once }
+    }
+
+    /// Appends the fields that are set to a configuration, except for names that Docker would refuse.
+    pub fn write(&self, conf: &mut String) {
+        let dependencies = Some(self.dependencies.join(" ")).filter(|list| !list.is_empty());
+        let mount = self.conf.as_ref().map(ConfMount::encode);
+        let values =
+            [&self.service, &self.name, &self.image, &self.program, &dependencies, &mount, &self.file];
+        for (label, value) in LABELS.into_iter().zip(values) {
+            value.iter().filter(|it| allows(label, it)).for_each(|it| push_line(conf, label, it));
+        }
+        if let Some((_, start, rest)) =
+            LOOKUPS.into_iter().find(|it| Some(&it.0) == self.resolves_once.as_ref())
+        {
+            push_line(conf, start, rest);
+        }
+    }
+}
+
+impl ConfMount {
+    fn encode(&self) -> String {
+        let is_plain = self.path.starts_with('/') && !self.path.contains(' ') && allows(CONF, &self.path);
+        let words = [
+            WORDS.iter().find(|it| it.0 == self.storage).map(|it| it.1),
+            self.is_read_only.then_some(READ_ONLY),
+            self.is_shared.then_some(SHARED),
+            is_plain.then_some(self.path.as_str()),
+        ];
+        words.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+
+    fn decode(text: &str) -> Option<ConfMount> {
+        let words: Vec<&str> = text.split(' ').collect();
+        Some(ConfMount {
+            storage: WORDS.iter().find(|it| it.1 == words[0])?.0,
+            is_read_only: words.contains(&READ_ONLY),
+            is_shared: words.contains(&SHARED),
+            path: words.iter().find(|word| word.starts_with('/')).copied().unwrap_or_default().to_owned(),
+        })
+    }
+}
