@@ -44,10 +44,12 @@ fn a_changed_deployment_keeps_its_other_fields() {
         assert!(changed.gaps.open.iter().all(|gap| again.gaps.open.contains(gap)));
         assert_eq!(again.gaps.has_guessed_settings, changed.gaps.has_guessed_settings);
         for (a, b) in again.nodes.into_iter().zip(changed.nodes) {
+            // A comment needs a line end before it.
+            assert!(a.conf.lines().eq(b.conf.lines()));
             assert!(b.restored.iter().all(|it| a.restored.contains(it)));
             assert_eq!(
-                (a.program, a.conf, a.version, a.release, a.machine, a.container),
-                (b.program, b.conf, b.version, b.release, b.machine, b.container)
+                (a.program, a.version, a.release, a.machine, a.container),
+                (b.program, b.version, b.release, b.machine, b.container)
             );
         }
     }

@@ -6,6 +6,7 @@ use std::fmt;
 
 /// Its kind decides a verdict. Its text is only shown, and has no secrets.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Gap {
     pub kind: GapKind,
     /// The object or the resource type that is missing, if any.
@@ -14,6 +15,7 @@ pub struct Gap {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum GapKind {
     /// Something is missing or not simulated. A failure still counts.
     Omitted,
