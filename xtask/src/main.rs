@@ -12,6 +12,8 @@
 //! - [`page`] builds and serves the page, [`test`] checks everything, [`budgets`] limits what is compiled, [`bench`] measures.
 
 mod bench;
+#[cfg(test)]
+mod boundary;
 mod budgets;
 #[cfg(test)]
 mod crate_graph;
