@@ -47,6 +47,7 @@ export class Vitrine extends Servers {
   readonly #release = claim(this.nodes.map(({ port }) => port));
   readonly #dropLateErrors = watchForLateErrors();
 
+  readonly #engine: Testbed;
   readonly #connections: Connections;
   readonly #simulated: SimulatedTime | undefined;
   readonly #stopTracing: () => void;
@@ -56,6 +57,7 @@ export class Vitrine extends Servers {
     const makeDriver = (servers: Driven) =>
       time === "simulated" ? new SimulatedTime(servers, start.wallMs, start.seed) : new RealTime(servers, (time ?? "real") === "real");
     super(engine, time, (servers) => (made = [servers.connections, makeDriver(servers)])[1]);
+    this.#engine = engine;
     this.#connections = made![0];
     this.#simulated = made![1] instanceof SimulatedTime ? made![1] : undefined;
     traceClients();
@@ -106,7 +108,7 @@ export class Vitrine extends Servers {
   static search<T>(options: SearchOptions, workload: (cluster: Vitrine) => Promise<T> | T, invariant?: (cluster: Vitrine, result: T) => unknown): Search {
     const start = async (seed: number) => {
       const servers = await startForTest<Vitrine>(Vitrine, { ...serverOptions(options), seed });
-      return { servers, time: servers.#simulated!, connections: servers.#connections };
+      return { servers, engine: servers.#engine, time: servers.#simulated!, connections: servers.#connections };
     };
     return search(start, options, { workload, invariant });
   }

@@ -1,16 +1,17 @@
 // The fault search: runs a workload under many schedules, and shrinks the first one that fails. See docs/FAULT-SEARCH.md.
 
-import fc from "fast-check";
 import { simulatedTests } from "./driver.js";
 import { Caller, addTo, isError } from "./errors.js";
 import { type SearchOptions, checkSearch } from "./search-options.js";
 import { runnerOf, runsWhenAwaited, watchJest } from "./runners.js";
-import { FAULT_KINDS, type Schedule, type Survey, parseFault, schedules, showTime } from "./schedules.js";
-import { type Servers, milliseconds } from "./servers.js";
-import { type Checks, type Failure, type Outcome, type Rig, runTrial, shardsOf } from "./trial.js";
+import { FAULT_KINDS, type Schedule, type Sent } from "./schedules.js";
+import type { Servers } from "./servers.js";
+import { type Checks, type Failure, type Outcome, type Rig, runTrial } from "./trial.js";
+import { Schedules } from "./vitrine-engine.js";
 
-/** The most runs that fast-check may spend on shrinking. */
-const SHRINK_RUNS_MAX = 20;
+const SHRINK_RUNS_MAX = 40;
+/** A search gives up if fewer than one in this many schedules injects a fault. */
+const DRAWS_PER_SCHEDULE_MAX = 10;
 const UNREPEATABLE =
   "So `replay` may pass although the bug remains. The test depends on real time or on state that outlives a run, such as a counter or the random pool of nanoid.";
 
@@ -30,8 +31,6 @@ class Searcher<S extends Servers, T> {
   readonly summary: SearchSummary = { schedules: 0, faults: 0 };
   /** The smallest failing schedule so far. */
   smallest: { schedule: Schedule; failure: Failure; hash: string } | undefined;
-  /** Whether each schedule passed that was tried while shrinking. Different choices often give the same schedule. */
-  readonly #verdicts = new Map<string, boolean>();
   #rig: Rig<S> | undefined;
   #usualMs: number | undefined;
   #isAborted = false;
@@ -51,22 +50,11 @@ class Searcher<S extends Servers, T> {
 
   async run(): Promise<SearchSummary> {
     const seed = this.options.replay?.seed ?? this.options.seed ?? 1;
-    const survey = await this.#survey(seed);
+    const sent = await this.#survey(seed);
     if (this.options.replay) return this.#replay(this.options.replay);
-    const { schedules: count = 100, faults = FAULT_KINDS, maxFaults = 4 } = this.options;
-    let [shrinkRuns, internal] = [0, [] as unknown[]];
-    const property = fc.asyncProperty(schedules(survey, faults, maxFaults), async (schedule) => {
-      const known = this.#verdicts.get(JSON.stringify(schedule));
-      if (this.smallest && known !== undefined) return known;
-      if (internal.length > 0 || (this.smallest && ++shrinkRuns > SHRINK_RUNS_MAX)) return true;
-      const isPassing = await this.#attempt(schedule).catch((error: unknown) => void (internal = [error]));
-      if (this.smallest) this.#verdicts.set(JSON.stringify(schedule), isPassing ?? true);
-      // A schedule whose faults all came too late does not count.
-      fc.pre(isPassing !== undefined || internal.length > 0);
-      return isPassing ?? true;
-    });
-    await fc.check(property, { seed, numRuns: count, unbiased: true, maxSkipsPerRun: 10 });
-    if (internal.length > 0) throw internal[0];
+    const { schedules: count = 100 } = this.options;
+    const schedules = await this.#schedules(seed, sent);
+    if (schedules) await this.#explore(schedules, count).finally(() => schedules.free());
     if (this.smallest) throw await this.#counterexample();
     if (this.summary.schedules < count) {
       throw new Error(`Only ${this.summary.schedules} of ${count} schedules injected a fault. Choose 'faults' that apply to these servers.`);
@@ -89,10 +77,10 @@ class Searcher<S extends Servers, T> {
   }
 
   /** Runs the workload without faults, to learn how long it takes and which servers it uses. */
-  async #survey(seed: number): Promise<Survey> {
-    let [shards, sentinels] = [[] as string[][], [] as string[]];
+  async #survey(seed: number): Promise<Sent[]> {
+    let sentinels: string[] = [];
     const { failure, sent: all, durationMs } = await this.#trial({ seed, faults: [] }, (servers, outcome) => {
-      [shards, sentinels] = [shardsOf(servers), servers.sentinels.map(({ name }) => name)];
+      sentinels = servers.sentinels.map(({ name }) => name);
       if (outcome.failure) this.#explain(servers, outcome.failure, `The ${outcome.failure.phase} fails without any fault, with seed ${seed}.`);
     });
     if (failure) throw failure.error;
@@ -101,39 +89,41 @@ class Searcher<S extends Servers, T> {
       throw new Error("The workload sent nothing to these servers. Connect a client inside it, with `ioredis()` or `nodeRedis()`, and await its calls.");
     }
     this.#usualMs = durationMs;
-    return { seed, shards, sentinels, sent, durationMs };
+    return sent;
   }
 
-  /** Returns false if a schedule fails as the first failing one did, and nothing if no fault began. */
-  async #attempt(schedule: Schedule): Promise<boolean | undefined> {
-    const { failure, injected, hash } = await this.#trial(schedule);
-    if (failure && failure.signature === (this.smallest?.failure ?? failure).signature) {
-      if (injected.length <= (this.smallest?.schedule.faults ?? injected).length) {
+  /** Returns nothing if none of the chosen faults applies. It asks fresh servers, because the workload may have changed their roles. */
+  async #schedules(seed: number, all: Sent[]): Promise<Schedules | undefined> {
+    const { faults = FAULT_KINDS, maxFaults = 4 } = this.options;
+    const commands = [...new Set(all.map(({ command }) => command))];
+    const sent = commands.map((name) => all.filter(({ command }) => command === name).map(({ atMs, server }) => [atMs, server]));
+    const { servers, engine } = await this.start(seed);
+    try {
+      return Schedules.of(engine, { seed, faults, maxFaults, sent, durationMs: this.#usualMs });
+    } finally {
+      await servers.close();
+    }
+  }
+
+  /** Runs schedules until `count` have passed, or until one has failed and is shrunk. */
+  async #explore(schedules: Schedules, count: number): Promise<void> {
+    for (let runsLeft = count * DRAWS_PER_SCHEDULE_MAX; runsLeft > 0 && this.summary.schedules < count; runsLeft--) {
+      const schedule = schedules.draw() as Schedule | undefined;
+      if (!schedule) return;
+      const { failure, injected, hash } = await this.#trial(schedule);
+      if (failure && failure.signature === (this.smallest?.failure ?? failure).signature) {
+        if (!this.smallest) runsLeft = SHRINK_RUNS_MAX;
         // A fault that was refused or came too late leaves no trace.
         this.smallest = { schedule: { ...schedule, faults: injected }, failure, hash };
+        schedules.failed(injected);
+      } else if (!this.smallest && injected.length > 0) {
+        this.summary.schedules++;
+        this.summary.faults += injected.length;
       }
-      return false;
     }
-    if (this.smallest) return true;
-    if (injected.length === 0) return undefined;
-    this.summary.schedules++;
-    this.summary.faults += injected.length;
-    return true;
   }
 
   async #counterexample(): Promise<unknown> {
-    // fast-check shrinks choices, and one choice can be two faults.
-    for (const fault of this.smallest!.schedule.faults) {
-      const { schedule } = this.smallest!;
-      await this.#attempt({ ...schedule, faults: schedule.faults.filter((other) => other !== fault) });
-    }
-    for (const round of [Math.floor, Math.ceil]) {
-      for (const fault of this.smallest!.schedule.faults) {
-        const [{ schedule }, { time, line }] = [this.smallest!, parseFault(fault)];
-        const rounded = `at ${showTime(round(milliseconds(time)))} ${line}`;
-        if (rounded !== fault) await this.#attempt({ ...schedule, faults: schedule.faults.map((other) => (other === fault ? rounded : other)) });
-      }
-    }
     const { schedule, failure, hash } = this.smallest!;
     const found = `Schedule ${this.summary.schedules + 1} failed. ${describe(schedule, failure)}`;
     const again = await this.#trial(schedule, (servers, outcome) => {

@@ -7,10 +7,13 @@ import { type Schedule, type Sent, parseFault } from "./schedules.js";
 import { type Servers, milliseconds } from "./servers.js";
 import type { SimulatedTime } from "./simulated-time.js";
 import { NEVER_TRACED } from "./trace.js";
+import type { Testbed } from "./vitrine-engine.js";
 
 /** Servers with simulated time, and what a search needs of their insides. */
 export interface Rig<S extends Servers> {
   servers: S;
+  /** @internal Users do not have the engine's types. */
+  engine: Testbed;
   time: SimulatedTime;
   connections: Connections;
 }
@@ -145,7 +148,7 @@ async function recover({ servers, time }: Rig<Servers>, faultsEndMs: number): Pr
 }
 
 /** The names of each initial master and its replicas. In a cluster, they begin with the same letters. */
-export function shardsOf({ nodes, sentinels }: Servers): string[][] {
+function shardsOf({ nodes, sentinels }: Servers): string[][] {
   const shards = new Map<string, string[]>();
   for (const { name } of nodes.filter((node) => !sentinels.includes(node))) {
     const letters = /^([A-Z]+)\d+$/.exec(name)?.[1] ?? "";

@@ -6,9 +6,8 @@
 use crate::sim::compat::action::Action;
 use crate::sim::compat::released;
 use crate::sim::drivers::scenario::parse_fault;
-use crate::sim::model::fault::{
-    ANY_HOST, Delay, Direction, DnsTrouble, EioOn, FaultKind, Link, Scope, Shape, Unsynced,
-};
+use crate::sim::model::FaultKind;
+use crate::sim::model::fault::{ANY_HOST, Delay, Direction, DnsTrouble, EioOn, Link, Scope, Shape, Unsynced};
 use serde::{Deserialize, Serialize};
 
 const RESOLVER: &str = "dns ";

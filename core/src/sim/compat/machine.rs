@@ -2,8 +2,7 @@
 
 use crate::sim::compat::marks::Mark;
 use crate::sim::compat::setup::NodeSetup;
-use crate::sim::model::machine::change::MachineChange;
-use crate::sim::model::machine::{Machine, MachinePart, words};
+use crate::sim::model::machine::{Machine, MachineChange, MachinePart, words};
 
 impl Machine {
     /// Reads the comments of a configuration.

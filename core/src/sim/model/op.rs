@@ -4,7 +4,7 @@
 
 use crate::sim::model::fault::{FaultKind, Link, Scope};
 use crate::sim::model::files::FileBody;
-use crate::sim::model::machine::change::MachineChange;
+use crate::sim::model::machine::MachineChange;
 use crate::sim::model::workload::Workload;
 use crate::version::Version;
 use serde::{Deserialize, Serialize};

@@ -3,11 +3,12 @@
 use crate::event::{Event, Opinion, SaveKind, SentinelEvent};
 use crate::sim::compat::action::Action;
 use crate::sim::machines::trace::{BusKind, TraceKind, TraceRecord, sentinel, vote_of};
+use crate::sim::model::Op;
 use crate::sim::model::fault::Scope;
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::observation::LOOKUP_PREFIX;
-use crate::sim::model::op::{Channel, Op, Target};
+use crate::sim::model::op::{Channel, Target};
 use crate::sim::observers::obstacle::Explainer;
 use crate::sim::processes::lookup;
 use crate::sim::processes::supervisor::LOG_PREFIX;

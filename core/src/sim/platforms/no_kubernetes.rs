@@ -5,10 +5,10 @@
 
 use crate::sim::compat::setup::Setup;
 use crate::sim::machines::net::Notice;
+use crate::sim::model::Op;
 use crate::sim::model::deployment::Options;
 use crate::sim::model::gaps::Gap;
 use crate::sim::model::ids::{ClientId, NodeId};
-use crate::sim::model::op::Op;
 use crate::sim::platforms::Runtime;
 use crate::sim::processes::hosts::Hosts;
 

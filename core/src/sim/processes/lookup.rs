@@ -6,8 +6,8 @@
 use crate::host::Listener;
 use crate::host::resolver::{LookupError, Resolver, TIMEOUT_US};
 use crate::sim::machines::net::dns::{Dns, DnsRule};
+use crate::sim::model::Observation;
 use crate::sim::model::ids::NodeId;
-use crate::sim::model::observation::Observation;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::program::sentinel::update_resolvers;
 use crate::sim::support::text::seconds;

@@ -3,10 +3,11 @@
 use super::World;
 use crate::sim::machines::net::rules::Rule;
 use crate::sim::machines::trace::{Tag, TraceKind};
+use crate::sim::model::FaultKind;
 use crate::sim::model::fault::effect::{
     Aspect, Begun, DiskTrouble, Effect, Ending, LinkEffect, ProcessTrouble,
 };
-use crate::sim::model::fault::{FaultKind, Scope, Shape};
+use crate::sim::model::fault::{Scope, Shape};
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::processes::faults::{self, Active};

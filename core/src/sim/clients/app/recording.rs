@@ -5,7 +5,7 @@
 
 use super::first_key;
 use crate::sim::clients::client::Clients;
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use crate::sim::support::chunks::Chunks;
 use std::fmt::Write;
 use std::rc::Rc;

@@ -3,7 +3,7 @@
 use super::Command;
 use super::args::Args;
 use super::grammar::{Group, Kind, Part, Verb, row, show_name};
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use crate::sim::support::text::quote;
 use Part::{Arg, Opt, Word};
 

@@ -3,8 +3,9 @@
 use super::{Command, Whom};
 use crate::sim::compat::action::Action;
 use crate::sim::drivers::timeline::Timeline;
+use crate::sim::model::Op;
 use crate::sim::model::life::Life;
-use crate::sim::model::op::{Op, Target};
+use crate::sim::model::op::Target;
 use crate::sim::world::{Progress, World};
 use vitrine_collections::OrdMap;
 

@@ -8,8 +8,9 @@ use super::{
     Command, EVERY_US_MIN, STEPS_MAX, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, VERSION, When,
     YEAR_US, parse,
 };
+use crate::sim::model::Op;
 use crate::sim::model::deployment::NODES_MAX;
-use crate::sim::model::op::{NewNode, Op};
+use crate::sim::model::op::NewNode;
 use crate::sim::processes::zones::ZONE;
 use crate::sim::support::text::nearest;
 

@@ -7,9 +7,8 @@
 use super::args::{Args, Value};
 use super::tool::Tool;
 use super::{Command, carried, lex};
-use crate::sim::model::fault::FaultKind;
 use crate::sim::model::machine::KEYS_MAX;
-use crate::sim::model::op::Op;
+use crate::sim::model::{FaultKind, Op};
 use crate::sim::processes::zones::{ZONE, zone_in};
 use crate::sim::support::text::quote;
 use crate::sim::support::units;

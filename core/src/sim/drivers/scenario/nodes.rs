@@ -4,7 +4,8 @@ use super::args::Args;
 use super::grammar::{Group, Kind, Part, Verb, row};
 use super::parts::{NODE, node};
 use super::{Command, versions};
-use crate::sim::model::op::{NewNode, Op};
+use crate::sim::model::Op;
+use crate::sim::model::op::NewNode;
 use crate::version::Version;
 use Part::{Arg, Opt, Word};
 

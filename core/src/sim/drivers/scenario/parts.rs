@@ -2,7 +2,8 @@
 
 use super::args::Args;
 use super::grammar::{Kind, Part};
-use crate::sim::model::fault::{Delay, Direction, FaultKind, Link};
+use crate::sim::model::FaultKind;
+use crate::sim::model::fault::{Delay, Direction, Link};
 use Part::{Arg, Opt, Word};
 
 pub(crate) const NODE: Part = Arg("NODE", Kind::Node);

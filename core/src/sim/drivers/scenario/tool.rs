@@ -5,8 +5,7 @@
 use super::grammar::{Group, Kind, Part, Verb, render_args};
 use super::{table, verbs};
 use crate::sim::compat::action::Action;
-use crate::sim::model::fault::FaultKind;
-use crate::sim::model::op::Op;
+use crate::sim::model::{FaultKind, Op};
 
 /// The symbol of what has no tool.
 pub const NO_ICON: &str = "i-dot";

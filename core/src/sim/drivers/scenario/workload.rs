@@ -5,7 +5,7 @@
 
 use super::args::Args;
 use super::grammar::{Group, Kind, Make, Part, Verb};
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use crate::sim::model::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
 use Part::{Arg, Either, Opt, Word};
 

@@ -5,8 +5,7 @@
 use super::dice::{Dice, SECOND_US};
 use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::model::fault::FaultKind;
-use crate::sim::model::op::Op;
+use crate::sim::model::{FaultKind, Op};
 use crate::store::slot::{SLOTS, key_slot};
 
 /// What the seed of this generator differs by.

@@ -1,7 +1,8 @@
 //! What the sweep throws to get faults. How each is drawn stands with its declaration ([`crate::sim::model::fault`]).
 
 use crate::rng::Rng;
-use crate::sim::model::fault::{DECLARED, Delay, Direction, FaultKind, Link, Shape};
+use crate::sim::model::FaultKind;
+use crate::sim::model::fault::{DECLARED, Delay, Direction, Link, Shape};
 use std::ops::Range;
 
 pub(super) const SECOND_US: u64 = 1_000_000;

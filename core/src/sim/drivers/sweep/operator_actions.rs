@@ -7,8 +7,7 @@
 use super::dice::{Dice, Die, SECOND_US};
 use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::model::fault::FaultKind;
-use crate::sim::model::op::Op;
+use crate::sim::model::{FaultKind, Op};
 use vitrine_collections::OrderBy;
 
 /// What the seed of the second generator differs by.

@@ -1,7 +1,7 @@
 //! Making a case that fails small: what is left is what it needs to fail.
 
 use super::{Case, Complaint, Verdict};
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use crate::sim::model::workload::Pace;
 
 /// What shrinking came to.

@@ -6,7 +6,7 @@
 use super::dice::{Dice, SECOND_US};
 use super::{Case, Deed};
 use crate::rng::Rng;
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use crate::sim::world::World;
 use crate::version::Version::{self, Redis8, Redis70, Redis72, Valkey9};
 use std::ops::Range;

@@ -6,8 +6,8 @@ use crate::config::SENTINEL_PORT;
 use crate::rng::Rng;
 use crate::sim::compat::sentinels::{MASTER_NAME, Monitor, default_ip};
 use crate::sim::compat::setup::Setup;
-use crate::sim::model::fault::{FaultKind, Link};
-use crate::sim::model::op::Op;
+use crate::sim::model::fault::Link;
+use crate::sim::model::{FaultKind, Op};
 
 /// The seeds from this one on draw such cases. From 30,000,000 to 50,000,000 only the odd ones do.
 pub const FIRST_SEED: u64 = 20_000_000;

@@ -3,7 +3,7 @@
 use super::{Socket, Testbed};
 use crate::sim::clients::app::external::DECLARATION;
 use crate::sim::drivers::scenario::Command;
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use crate::sim::observers::calls::{Call, Ending};
 
 /// The name of the application's host.

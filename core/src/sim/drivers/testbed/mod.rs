@@ -17,6 +17,8 @@ mod ports;
 #[cfg(feature = "redis")]
 pub mod redis_rs;
 mod replies;
+#[doc(hidden)]
+pub mod schedules;
 #[cfg(feature = "redis")]
 pub mod search;
 mod servers;
@@ -33,8 +35,8 @@ pub use task::Task;
 
 use crate::host::NetError;
 use crate::sim::drivers::scenario::{Console, STEPS_MAX, Scenario, TEXT_LEN_MAX, owner_of};
+use crate::sim::model::Op;
 use crate::sim::model::life::Life;
-use crate::sim::model::op::Op;
 use crate::sim::processes::process::Process;
 use crate::sim::world::World;
 use application::Owner;

@@ -10,7 +10,7 @@ use crate::sim::drivers::scenario::{
     Command, Expect, PREFIX, Scenario, Script, TIME_US_MAX, TimeCommand, TimedCommand, When, parse_line,
     with_exact_names,
 };
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use crate::sim::world::StepKind;
 
 /// How long a condition is waited for where no time is given, in virtual microseconds.

@@ -7,7 +7,7 @@
 
 use super::Timeline;
 use crate::sim::compat::action::ActionRecord;
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use std::collections::VecDeque;
 
 /// How long before the fault the run is left, in virtual microseconds: a command that changes a setting has arrived by then.

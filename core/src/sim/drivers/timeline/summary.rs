@@ -2,8 +2,8 @@
 
 use super::{BranchId, Place, Timeline};
 use crate::event::{Event, Opinion};
+use crate::sim::model::Op;
 use crate::sim::model::life::Life;
-use crate::sim::model::op::Op;
 use crate::sim::processes::tape::{TapeChange, TapeKind};
 use serde::Serialize;
 

@@ -9,10 +9,10 @@ use super::sentinel::{Sentinels, tells_failover};
 use super::{ALSO_MAX, BusKind, TraceKind};
 use crate::event::{Event, Opinion, SentinelEvent};
 use crate::host::resolver::TIMEOUT_US;
-use crate::sim::model::fault::{DnsTrouble, FaultKind, Scope};
+use crate::sim::model::fault::{DnsTrouble, Scope};
 use crate::sim::model::life::Life;
-use crate::sim::model::observation::{Observation, SupervisorEvent};
-use crate::sim::model::op::{Channel, Op};
+use crate::sim::model::op::Channel;
+use crate::sim::model::{FaultKind, Observation, Op, SupervisorEvent};
 use smallvec::SmallVec;
 use vitrine_collections::{OrdMap, OrdSet};
 

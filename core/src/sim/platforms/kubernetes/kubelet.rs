@@ -7,7 +7,7 @@ use super::tasks::{Place, Purpose};
 use super::{Cluster, Kind, Kubernetes};
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
-use crate::sim::model::observation::{ContainerEvent, Observation, PodChange};
+use crate::sim::model::{ContainerEvent, Observation, PodChange};
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::{faults, supervisor, zones};
 use std::rc::Rc;

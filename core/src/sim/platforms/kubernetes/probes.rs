@@ -4,7 +4,7 @@ use super::kubelet::UNHEALTHY;
 use super::pod::{Run, State};
 use super::tasks::{Place, Purpose};
 use super::{Cluster, Kubernetes};
-use crate::sim::model::observation::{ContainerEvent, ProbeKind};
+use crate::sim::model::{ContainerEvent, ProbeKind};
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::container::Task;
 use vitrine_kubernetes::manifest::{Container, Handler, Probe, Role, expand};

@@ -3,10 +3,10 @@
 use super::partition::sides;
 use crate::sim::model::fault::effect::{Effect, Ending};
 use crate::sim::model::fault::limits::JUMP_US_MAX;
-use crate::sim::model::fault::{ANY_HOST, FaultKind, Link};
+use crate::sim::model::fault::{ANY_HOST, Link};
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
-use crate::sim::model::op::Op;
+use crate::sim::model::{FaultKind, Op};
 use crate::sim::processes::hosts::Hosts;
 use vitrine_collections::OrdSet;
 

@@ -5,9 +5,9 @@ use crate::host::NetError;
 use crate::resp::{Decoder, Value, encode_command};
 use crate::sim::machines::net::{Notice, Owner};
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::SupervisorEvent;
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::machine::HealthCheck;
-use crate::sim::model::observation::SupervisorEvent;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::support::units::show_time;
 

@@ -11,11 +11,10 @@ pub use crate::sim::model::observation::SUPERVISOR_PREFIX as LOG_PREFIX;
 pub use view::{Health, SupervisorView};
 
 use crate::sim::machines::queue::Ev;
-use crate::sim::model::fault::FaultKind;
 use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::machine::{RestartPolicy, Supervisor};
-use crate::sim::model::observation::{Observation, SupervisorEvent};
+use crate::sim::model::{FaultKind, Observation, SupervisorEvent};
 use crate::sim::processes::hosts::Hosts;
 use health::{Checks, advance_check, begin_checks};
 /// A process that has run for so long resets the restart delay, in microseconds.

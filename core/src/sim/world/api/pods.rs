@@ -1,10 +1,10 @@
 //! Pods. Except for the gaps, every result is empty in a world without a manifest.
 
 use crate::sim::clients::client::Kind;
+use crate::sim::model::Observation;
 use crate::sim::model::deployment::Addresses;
 use crate::sim::model::gaps::{Gap, Gaps};
 use crate::sim::model::ids::NodeId;
-use crate::sim::model::observation::Observation;
 use crate::sim::platforms::kubernetes::{
     MachineStatus, Manifest, PodEvent, PodStatus, ShellResult, WorkloadStatus,
 };

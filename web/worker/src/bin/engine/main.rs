@@ -4,6 +4,7 @@
 //! larger.
 
 mod cli;
+mod schedules;
 mod testbed;
 
 fn main() {

@@ -35,7 +35,7 @@ struct JsAddress {
 /// Servers with a clock that only the caller advances.
 #[wasm_bindgen(js_name = Testbed)]
 pub struct JsTestbed {
-    testbed: Testbed,
+    pub(crate) testbed: Testbed,
     /// The running scenario command.
     task: Option<Task>,
     /// What runs while a client shares the clock, oldest first.

@@ -6,7 +6,8 @@ use crate::sim::clients::terminal::shell::is_kubectl;
 use crate::sim::drivers::scenario::console::answer_in;
 use crate::sim::drivers::scenario::expect::{Condition, Expect};
 use crate::sim::drivers::scenario::{Command, Host, TimedCommand, When, Whom};
-use crate::sim::model::op::{Op, Target};
+use crate::sim::model::Op;
+use crate::sim::model::op::Target;
 use crate::sim::support::units::show_time;
 use crate::sim::world::World;
 

@@ -9,7 +9,8 @@ mod kubectl;
 use super::expect::{ANSWER_WITHIN_US, Expect};
 use super::{Command, Console, Host, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, When, Whom, YEAR_US};
 use crate::sim::machines::trace::TraceHash;
-use crate::sim::model::op::{Op, Target};
+use crate::sim::model::Op;
+use crate::sim::model::op::Target;
 use crate::sim::world::{Progress, World};
 use serde::Serialize;
 

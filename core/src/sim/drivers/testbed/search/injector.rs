@@ -1,11 +1,10 @@
 //! Starts the faults of a schedule while the workload advances time.
 
-use super::schedule::TimedFault;
 use crate::sim::drivers::testbed::application::APP;
+use crate::sim::drivers::testbed::schedules::{RequestSpan, TimedFault};
 use crate::sim::drivers::testbed::{Task, Testbed};
 use crate::sim::support::units::show_time;
 use std::collections::VecDeque;
-use std::ops::Range;
 use vitrine_collections::OrderBy;
 
 /// The state of one run of a workload. All times but `start_us` count from its start.
@@ -22,12 +21,6 @@ pub(in crate::sim::drivers::testbed) struct Injector {
     /// Whether a command of the workload has succeeded.
     pub has_answer: bool,
     pub last_error: Option<String>,
-}
-
-/// When the workload waited for a reply, and from which server.
-pub(super) struct RequestSpan {
-    pub us: Range<u64>,
-    pub server: String,
 }
 
 impl Testbed {

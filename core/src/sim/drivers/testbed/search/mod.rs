@@ -35,26 +35,19 @@
 //! During the workload, each connection behaves like a real client. It has its own sockets, asks the cluster or the Sentinels for the masters,
 //! and asks again only after an error or a redirection. It never retries a command, and does not repeat `AUTH` or `SELECT` when it reconnects.
 
-mod draw;
 mod injector;
 mod report;
-mod schedule;
 mod shrink;
 mod trial;
 
 pub(super) use injector::Injector;
 pub use report::{Counterexample, Summary};
 
+use super::schedules::{Baseline, Generator, Schedule};
 use super::{Options, Servers};
-use crate::rng::Rng;
-use draw::Generator;
-use schedule::Schedule;
 use std::error::Error;
 use std::panic::Location;
 use trial::{Test, Trial};
-
-/// Seeds are below this, so that they are short enough to type.
-const SEED_END: u64 = 1_000_000_000;
 
 /// The settings of a fault search. See the [module](self) for an example.
 #[derive(Clone, Debug)]
@@ -146,17 +139,20 @@ impl Search {
             Some((seed, lines)) => {
                 replay(&mut test, &Schedule::parse(*seed, lines).map_err(Counterexample::untested)?)
             }
-            None => self.explore(&mut test, &baseline),
+            None => self.explore(&mut test, baseline),
         }
     }
 
-    fn explore<T>(&self, test: &mut Test<T>, baseline: &Trial) -> Result<Summary, Counterexample> {
-        let generator = Generator::new(baseline, self.kinds.as_deref(), self.max_faults)
-            .map_err(Counterexample::untested)?;
-        let mut seeds = Rng::new(self.options.seed);
+    fn explore<T>(&self, test: &mut Test<T>, first: Trial) -> Result<Summary, Counterexample> {
+        let Trial { topology, requests, duration_us, .. } = first;
+        let baseline = Baseline { topology, requests: vec![requests], duration_us };
+        let mut generator =
+            Generator::new(baseline, self.options.seed, self.kinds.as_deref(), self.max_faults)
+                .map_err(Counterexample::untested)?;
+
         let mut summary = Summary { schedules: self.schedules, faults: 0 };
         for number in 1..=self.schedules {
-            let trial = test.run(&generator.schedule(seeds.below(SEED_END)))?;
+            let trial = test.run(&generator.draw())?;
             summary.faults += trial.injected.faults.len() as u64;
             if trial.error.is_some() {
                 let shrunk = shrink::shrink(test, trial)?;

@@ -1,10 +1,9 @@
 //! One run of a test under one schedule.
 
 use super::Counterexample;
-use super::injector::RequestSpan;
-use super::schedule::{Schedule, TimedFault};
+use crate::sim::drivers::testbed::schedules::{RequestSpan, Schedule, TimedFault, Topology, masters};
 use crate::sim::drivers::testbed::{Options, Servers, Testbed};
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use crate::sim::world::World;
 use std::error::Error;
 use std::panic::{AssertUnwindSafe, Location, catch_unwind};
@@ -54,16 +53,6 @@ pub(super) struct Trial {
     /// False if the invariant ran on servers that had not recovered.
     pub has_recovered: bool,
     pub error: Option<(Phase, String)>,
-}
-
-/// The nodes at the start of the workload.
-pub(super) struct Topology {
-    pub nodes: Vec<String>,
-    pub masters: Vec<String>,
-    /// Each replica, after its master.
-    pub replicas: Vec<(String, String)>,
-    /// How long a master must be unreachable before a failover starts.
-    pub detection_us: u64,
 }
 
 impl<T> Test<'_, T> {
@@ -156,29 +145,4 @@ fn has_settled_roles(world: &World, shards: usize) -> bool {
         named.is_some_and(|node| masters.contains(&node))
     };
     masters.len() == shards && world.sentinels().all(agrees)
-}
-
-fn masters(world: &World) -> Vec<u32> {
-    let is_master = |&node: &u32| world.node_at(node).is_some_and(|server| !server.is_replica());
-    (0..world.hosts.procs.len() as u32).filter(is_master).collect()
-}
-
-impl Topology {
-    fn of(world: &World) -> Topology {
-        let name = |node: u32| world.name_of_host(node).to_owned();
-        let nodes = || 0..world.hosts.procs.len() as u32;
-        let sentinel = world.sentinels().find_map(|sentinel| world.sentinel_belief(sentinel, None));
-        let cluster = world.node_at(0).map(|node| node.config()).filter(|config| config.cluster_enabled);
-        let detection_ms =
-            sentinel.map(|view| view.down_after_ms).or(cluster.map(|config| config.cluster_node_timeout));
-        Topology {
-            nodes: nodes().map(name).collect(),
-            masters: masters(world).into_iter().map(name).collect(),
-            replicas: nodes()
-                .filter_map(|node| Some((name(world.master_followed_by(node)?), name(node))))
-                .collect(),
-            // Without failovers, faults still have to outlast clients' timeouts.
-            detection_us: detection_ms.unwrap_or(5000).clamp(1000, 600_000) as u64 * 1000,
-        }
-    }
 }

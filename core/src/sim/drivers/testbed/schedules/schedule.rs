@@ -1,19 +1,21 @@
 //! A fault schedule, and its text.
 
 use crate::sim::drivers::scenario::parse_line;
-use crate::sim::model::op::Op;
+use crate::sim::model::Op;
 use crate::sim::support::units::{show_time, time};
 use std::fmt;
 
 /// The servers' seed, and the faults during one run of the workload.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Schedule {
+#[doc(hidden)]
+pub struct Schedule {
     pub seed: u64,
     pub faults: Vec<TimedFault>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct TimedFault {
+#[doc(hidden)]
+pub struct TimedFault {
     /// The time since the start of the workload.
     pub at_us: u64,
     /// A scenario command, such as `kill A1`.

@@ -1,7 +1,7 @@
 //! Generates a schedule from a seed.
 
 use super::schedule::{Schedule, TimedFault};
-use super::trial::Trial;
+use super::{Baseline, RequestSpan, Topology};
 use crate::rng::Rng;
 use crate::sim::drivers::testbed::application::APP;
 use crate::sim::support::units::show_time;
@@ -33,9 +33,10 @@ const KINDS: [(&str, Kind); 9] = [
     ("app-reset", Kind::AppReset),
 ];
 
-pub(super) struct Generator<'a> {
-    /// The run without faults.
-    baseline: &'a Trial,
+#[doc(hidden)]
+pub struct Generator {
+    baseline: Baseline,
+    seeds: Rng,
     kinds: Vec<Kind>,
     max_faults: u32,
 }
@@ -48,24 +49,32 @@ fn between(rng: &mut Rng, start: u64, end: u64) -> u64 {
     start + rng.below(end.saturating_sub(start).max(1))
 }
 
-impl<'a> Generator<'a> {
+impl Topology {
+    /// Returns false for a kind of fault that needs more nodes.
+    pub fn allows(&self, kind: &str) -> bool {
+        match kind {
+            "split" => self.nodes.len() > 1,
+            "lag" => !self.replicas.is_empty(),
+            _ => true,
+        }
+    }
+}
+
+impl Generator {
     pub fn new(
-        baseline: &'a Trial,
+        baseline: Baseline,
+        seed: u64,
         names: Option<&[String]>,
         max_faults: u32,
-    ) -> Result<Generator<'a>, String> {
+    ) -> Result<Generator, String> {
         let topology = &baseline.topology;
         if topology.masters.is_empty() {
             return Err("none of the servers is a master".into());
         }
-        let is_possible = |kind: &Kind| match kind {
-            Kind::Split => topology.nodes.len() > 1,
-            Kind::Lag => !topology.replicas.is_empty(),
-            _ => true,
-        };
+
         let all = || KINDS.map(|(name, _)| name).join(", ");
         let named = |name: &String| match KINDS.iter().find(|(known, _)| known == name) {
-            Some((_, kind)) if is_possible(kind) => Ok(*kind),
+            Some((_, kind)) if topology.allows(name) => Ok(*kind),
             Some(_) => {
                 Err(format!("the fault `{name}` needs a replica. Add one, or remove it from `faults`"))
             }
@@ -74,18 +83,27 @@ impl<'a> Generator<'a> {
         let mut kinds: Vec<Kind> = match names {
             Some([]) => return Err(format!("`faults` is empty. The faults are {}", all())),
             Some(names) => names.iter().map(named).collect::<Result<_, _>>()?,
-            None => KINDS.iter().map(|(_, kind)| *kind).filter(is_possible).collect(),
+            None => KINDS.iter().filter(|(name, _)| topology.allows(name)).map(|(_, kind)| *kind).collect(),
         };
         // Only these two make a replica miss acknowledged writes, so they are drawn twice as often.
         kinds.extend(kinds.clone().into_iter().filter(|kind| matches!(kind, Kind::Split | Kind::Lag)));
-        Ok(Generator { baseline, kinds, max_faults })
+        Ok(Generator { baseline, seeds: Rng::new(seed), kinds, max_faults })
     }
 
-    pub fn schedule(&self, seed: u64) -> Schedule {
+    fn request(&self, rng: &mut Rng) -> &RequestSpan {
+        let group = match &self.baseline.requests[..] {
+            [only] => only,
+            groups => pick(rng, groups),
+        };
+        pick(rng, group)
+    }
+
+    pub fn draw(&mut self) -> Schedule {
+        let seed = self.seeds.below(SEED_END);
         // The servers use the seed itself.
         let rng = &mut Rng::new(!seed);
         // Many bugs need several faults in one shard, and only the shards that the workload uses matter to it.
-        let (topology, used) = (&self.baseline.topology, &pick(rng, &self.baseline.requests).server);
+        let (topology, used) = (&self.baseline.topology, &self.request(rng).server);
         let its_master =
             topology.replicas.iter().find(|(_, replica)| replica == used).map(|(master, _)| master);
         let focus = its_master
@@ -138,10 +156,12 @@ impl<'a> Generator<'a> {
                 let (master, replica) =
                     if own.is_empty() { pick(rng, &topology.replicas) } else { *pick(rng, &own) };
                 let cut = format!("cut {master} {replica}");
-                if rng.below(2) == 0 {
-                    (cut, None)
-                } else {
-                    (format!("latency {master} {replica} {latency}"), Some(cut))
+                let all: Vec<&str> = own.iter().map(|(_, replica)| replica.as_str()).collect();
+                match rng.below(2) {
+                    // A write is lost only if all replicas miss it.
+                    0 if all.len() > 1 => (format!("partition {master} | {}", all.join(" ")), Some(cut)),
+                    0 => (cut, None),
+                    _ => (format!("latency {master} {replica} {latency}"), Some(cut)),
                 }
             }
             Kind::AppCut if rng.below(2) == 0 => (app_cut, None),
@@ -155,7 +175,7 @@ impl<'a> Generator<'a> {
 
     /// Commands take microseconds, so a uniformly random time would almost never interrupt one in a workload that sleeps.
     fn start_us(&self, rng: &mut Rng) -> u64 {
-        let request = &pick(rng, &self.baseline.requests).us;
+        let request = &self.request(rng).us;
         match rng.below(10) {
             0..3 => between(rng, request.start, request.end),
             3 => request.start,
@@ -175,3 +195,6 @@ impl<'a> Generator<'a> {
         }
     }
 }
+
+/// Seeds are below this, so that they are short enough to type.
+const SEED_END: u64 = 1_000_000_000;
