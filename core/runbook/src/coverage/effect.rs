@@ -7,6 +7,7 @@ use crate::words::file_name;
 use vitrine_collections::OrdMap;
 use vitrine_core::command_table::{self, Resolved, flags};
 use vitrine_files::word_list::is_in;
+use vitrine_kubernetes::container::redis_cli::{Invocation, Refusal};
 use vitrine_shell::options::Options;
 use vitrine_shell::syntax::{Command, Kind, Redirect};
 
@@ -82,26 +83,36 @@ fn of_redis(words: &[String]) -> Effect {
 }
 
 /// Returns the effect of redis-cli with these arguments; `None` if they have no command.
-pub fn of_redis_cli(args: &[String]) -> Option<Effect> {
-    let mut words = args.iter().enumerate();
+pub fn of_redis_cli(mut args: &[String]) -> Option<Effect> {
     let mut found = None;
-    while let Some((at, word)) = words.next() {
-        match word.as_str() {
-            "--cluster" => {
-                return Some(match args.get(at + 1).map_or("", String::as_str) {
-                    "check" | "info" | "help" => Effect::No,
-                    "call" => of_redis_cli(args.get(at + 3..).unwrap_or_default()).unwrap_or(Effect::Depends),
-                    _ => Effect::Yes,
-                });
-            }
-            "--pipe" | "--eval" => return Some(Effect::Yes),
-            "-h" | "-p" | "-a" | "-n" | "-u" | "--user" | "--pass" | "--pattern" => drop(words.next()),
-            _ if is_redis_command(word) => return Some(of_redis(&args[at..])),
-            _ if word.contains('$') => found = Some(Effect::Depends),
-            _ => {}
+    loop {
+        let (Invocation { manager, command, .. }, refusals) = Invocation::scan(args);
+        if let Some(at) = manager.iter().position(|word| word == "--cluster") {
+            return Some(match manager.get(at + 1).map_or("", String::as_str) {
+                "check" | "info" | "help" => Effect::No,
+                "call" => of_redis_cli(manager.get(at + 3..).unwrap_or_default()).unwrap_or(Effect::Depends),
+                _ => Effect::Yes,
+            });
         }
+        for refusal in refusals {
+            match refusal {
+                Refusal::Unsupported(option) if option == "--pipe" || option == "--eval" => {
+                    return Some(Effect::Yes);
+                }
+                Refusal::Unknown(option) if option.contains('$') => found = Some(Effect::Depends),
+                _ => {}
+            }
+        }
+        match command.first() {
+            // After an option such as `--verbose`, all words count as the cluster manager's.
+            None => return manager.get(1..).and_then(of_redis_cli).or(found),
+            Some(word) if is_redis_command(word) => return Some(of_redis(&command)),
+            // A variable may hold options, so the command can still follow.
+            Some(word) if word.contains('$') => found = Some(Effect::Depends),
+            Some(_) => {}
+        }
+        args = &args[args.len() + 1 - command.len()..];
     }
-    found
 }
 
 /// Returns whether writing to a path can affect a server.

@@ -12,11 +12,7 @@ use super::yaml::Yaml;
 use crate::release::Release;
 use crate::shell::syntax::is_name;
 use crate::word_list::is_in;
-use vitrine_collections::OrdMap;
-
-/// The options of redis-cli that are understood, without and with a value.
-const FLAGS: &str = "-e -c --raw --no-auth-warning --tls --insecure";
-const OPTIONS: &str = "-h -p -s -a --pass --user -u -n -t --cacert --cert --key --sni";
+use vitrine_kubernetes::container::redis_cli::{Invocation, Refusal};
 
 /// The replies that pass a check.
 #[derive(Clone, Copy, PartialEq)]
@@ -100,12 +96,13 @@ fn read(test: &Yaml, node: &Node<'_>, files: &Files<'_>) -> Option<(Vec<String>,
 
 /// Returns false if a server does not listen where a client with these options connects, and `None` if that is
 /// unknown or another container.
-fn is_reached(options: &OrdMap<&str, &str>, node: &Node<'_>) -> Option<bool> {
+fn is_reached(options: &Invocation, node: &Node<'_>) -> Option<bool> {
     let conf = &node.conf.text;
-    if let Some(socket) = options.get("-s") {
-        return Some(lines::value(conf, &["unixsocket"]).as_deref() == Some(*socket));
+    if let Some(socket) = options.socket.as_deref() {
+        return Some(lines::value(conf, &["unixsocket"]).as_deref() == Some(socket));
     }
-    let (host, port) = (*options.get("-h").unwrap_or(&"127.0.0.1"), *options.get("-p").unwrap_or(&"6379"));
+    let (host, port) =
+        (options.host.as_deref().unwrap_or("127.0.0.1"), options.port.as_deref().unwrap_or("6379"));
     let is_local = is_loopback(host) || host == "0.0.0.0";
     if is_unknown(port) || !(is_local || is_unknown(host) || node.aliases.iter().any(|it| it == host)) {
         return None;
@@ -116,7 +113,7 @@ fn is_reached(options: &OrdMap<&str, &str>, node: &Node<'_>) -> Option<bool> {
     let is_bound = binds.is_empty() || addresses.any(|it| is_in("* 0.0.0.0", it) || is_same_side(it));
     // A server with `port 0` has got another `port` line, for the simulation.
     let is_plain = !lines::all_after(conf, &["port"]).iter().any(|it| it.concat() == "0");
-    let is_open = match options.contains_key("--tls") {
+    let is_open = match options.uses_tls {
         true => lines::value(conf, &["tls-port"])? == port,
         false => is_plain && port.parse() == Ok(node.config.port),
     };
@@ -142,25 +139,18 @@ impl Ping {
             words.next();
         }
         words.next().filter(|program| command::is_client(words::file_name(program)))?;
-        let mut options = OrdMap::new();
-        while let Some(name) = words.next_if(|word| word.starts_with('-')) {
-            let value =
-                if is_in(FLAGS, name) { "" } else { words.next().filter(|_| is_in(OPTIONS, name))? };
-            options.insert(if name == "--pass" { "-a" } else { name }, value);
-            if name == "-u" {
-                let (scheme, rest) = value.split_once("://").filter(|_| !value.contains('%'))?;
-                let (login, place) = rest.rsplit_once('@').unwrap_or(("", rest));
-                let (user, secret) = login.split_once(':').unwrap_or(("", login));
-                let place = place.split('/').next()?;
-                let (host, port) = place.split_once(':').unwrap_or((place, ""));
-                let tls = if scheme.ends_with("ss") || scheme == "valkeys" { scheme } else { "" };
-                let parts = [("--user", user), ("-a", secret), ("-h", host), ("-p", port), ("--tls", tls)];
-                options.extend(parts.into_iter().filter(|it| !it.1.is_empty()));
-            }
+        let (options, refusals) = Invocation::scan(&words.map(str::to_owned).collect::<Vec<_>>());
+        let is_one_reply = options.repeats.is_none()
+            && !options.reads_last_argument
+            && !options.is_scan
+            && !options.asks_version;
+        let is_raw = !options.is_csv && options.is_formatted != Some(true);
+        if !is_one_reply || !is_raw || refusals.iter().any(|it| *it != Refusal::Unsupported("-s".into())) {
+            return None;
         }
-        let command = words.collect::<Vec<_>>().join(" ").to_ascii_lowercase();
+        let command = options.command.join(" ").to_ascii_lowercase();
         // redis-cli exits with 0 after an error reply, unless it has `-e`.
-        match (command.as_str(), passes, options.contains_key("-e")) {
+        match (command.as_str(), passes, options.fails_on_error) {
             ("ping", Passes::Any, true) => passes = Passes::Pong,
             ("ping", Passes::PongOrLoading, true) => return None,
             ("ping", ..) | ("incr ping", Passes::Any, false) => {}
@@ -169,7 +159,7 @@ impl Ping {
         if !is_reached(&options, node)? {
             return Some(Ping::Unreachable);
         }
-        let password = options.get("-a").copied().or(password);
+        let password = options.password.as_deref().or(password);
         if passes == Passes::Any {
             return Some(Ping::Replied { accepts_errors: true, logs_in: false });
         }
@@ -179,7 +169,7 @@ impl Ping {
             lines::value(conf, &["aclfile"]).is_some() || lines::value(conf, &["user", "default"]).is_some();
         let required = node.config.requirepass.as_deref().filter(|it| !it.is_empty());
         let is_right = required.is_none_or(|it| password.map(str::as_bytes) == Some(it));
-        let is_user = options.get("--user").is_some_and(|user| *user != "default");
+        let is_user = options.user.as_ref().is_some_and(|user| user != "default");
         let is_unclear = is_user || (has_acl && (required.is_none() || !is_right));
         let is_unclear = password.is_some_and(|it| is_unclear || (!is_right && is_unknown(it)));
         match passes {

@@ -2,11 +2,10 @@
 
 use super::super::words::file_name;
 use super::address::{Address, LOCAL};
+use vitrine_kubernetes::container::redis_cli::Invocation;
 
 /// Longer lines are not commands.
 const LINE_LEN_MAX: usize = 4096;
-/// The options of redis-cli that have a value, other than those that are read.
-const WITH_VALUE: [&str; 7] = ["-n", "-r", "-i", "--user", "--cert", "--key", "--cacert"];
 /// The commands that only inspect a server.
 const INSPECTIONS: [&str; 19] = [
     "info",
@@ -149,34 +148,22 @@ fn remote<'a>(words: &[&'a str]) -> Option<&'a str> {
 }
 
 /// Reads the arguments of redis-cli.
-fn redis_cli(mut words: &[&str], machine: &str) -> Command {
-    let (mut server, mut password) = (Address::new(LOCAL, 6379), None);
-    let has_user = words.contains(&"--user");
-    while let [option, rest @ ..] = words
-        && option.starts_with('-')
-        && *option != "--cluster"
-    {
-        let value = rest.first().copied().unwrap_or_default();
-        words = rest.get(1..).unwrap_or_default();
-        match *option {
-            "-h" => server = Address::new(if value.contains('$') { "" } else { value }, server.port),
-            "-p" => server.port = value.parse().unwrap_or(0),
-            "-a" | "--pass" => password = Some(value),
-            "-u" => {
-                let uri = value.split_once("//").map_or(value, |it| it.1);
-                let (login, place) = uri.rsplit_once('@').unwrap_or(("", uri));
-                let place = place.split('/').next().unwrap_or_default();
-                server = Address::parse(place).unwrap_or_else(|| Address::new(place, 6379));
-                password = login.strip_prefix(':').or(login.strip_prefix("default:"));
-            }
-            _ if WITH_VALUE.contains(option) => {}
-            _ => words = rest,
-        }
-    }
-    let late = words.windows(2).find(|pair| pair[0] == "-a").map(|pair| pair[1]);
-    let server = if server.host.is_empty() { server } else { on(machine, server) };
-    let mut command = Command::new(Some(server), words);
-    let password = password.or(late).filter(|password| !has_user && !password.is_empty());
-    command.password = password.map(str::to_owned).or(command.password);
+fn redis_cli(words: &[&str], machine: &str) -> Command {
+    let (options, _) = Invocation::scan(&words.iter().map(|&word| word.to_owned()).collect::<Vec<_>>());
+    let host = options.host.as_deref().unwrap_or(LOCAL).trim_matches(['[', ']']);
+    let port = options.port.map_or(6379, |port| port.parse().unwrap_or(0));
+    let server = if host.is_empty() || host.contains('$') {
+        Address::new("", port)
+    } else {
+        on(machine, Address::new(host, port))
+    };
+    let rest = options
+        .manager
+        .iter()
+        .skip_while(|word| word.starts_with('-') && *word != "--cluster")
+        .chain(&options.command);
+    let mut command = Command::new(Some(server), &rest.map(String::as_str).collect::<Vec<_>>());
+    let is_default_user = matches!(options.user.as_deref(), None | Some("" | "default"));
+    command.password = options.password.filter(|it| is_default_user && !it.is_empty()).or(command.password);
     command
 }

@@ -3,10 +3,10 @@
 /// The options that take a value and matter only for TLS or for speed.
 const IGNORED: [&str; 8] =
     ["--cacert", "--cacertdir", "--cert", "--key", "--sni", "--tls-ciphers", "--tls-ciphersuites", "--count"];
-/// The real options that are not simulated.
-const UNSUPPORTED: &str = "-3 -6 -s -d -D -X --askpass --bigkeys --eval --functions-rdb --help --hotkeys --intrinsic-latency \
-                           --json --keystats --latency --latency-dist --latency-history --ldb --lru-test --memkeys --name \
-                           --pipe --quoted-input --quoted-json --quoted-pattern --rdb --replica --show-pushes --slave --stat";
+/// The real options that are not simulated, without and with a value.
+const UNSUPPORTED: &str = "-3 -6 --askpass --bigkeys --help --hotkeys --json --keystats --latency --latency-dist --latency-history \
+    --ldb --memkeys --pipe --quoted-input --quoted-json --replica --slave --stat";
+const UNSUPPORTED_WITH_VALUE: &str = "-s -d -D -X --eval --functions-rdb --intrinsic-latency --lru-test --name --quoted-pattern --rdb --show-pushes";
 
 /// Why a command line cannot be run. Each has the option.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub struct Invocation {
     pub host: Option<String>,
     /// `-p`.
     pub port: Option<String>,
+    /// `-s`, which is not simulated.
+    pub socket: Option<String>,
     /// `--user`.
     pub user: Option<String>,
     /// `-a`.
@@ -85,48 +87,61 @@ pub fn port_of(text: &str) -> Option<u16> {
 }
 
 impl Invocation {
-    /// Parses the arguments.
+    /// Parses arguments that are to be run.
     pub fn read(args: &[String]) -> Result<Invocation, Refusal> {
-        let (mut invocation, mut args) = (Invocation::default(), args.iter());
+        let (invocation, refusals) = Invocation::scan(args);
+        refusals.into_iter().next().map_or(Ok(invocation), Err)
+    }
+
+    /// Parses arguments that are only inspected, and so continues after an option that could not be run.
+    pub fn scan(args: &[String]) -> (Invocation, Vec<Refusal>) {
+        let (mut all, mut refusals, mut args) = (Invocation::default(), Vec::new(), args.iter());
         while let Some(arg) = args.next() {
-            let mut value = || args.next().cloned().ok_or_else(|| Refusal::NoValue(arg.clone()));
-            match arg.as_str() {
-                "-h" => invocation.host = Some(value()?),
-                "-p" => invocation.port = Some(value()?),
-                "-a" | "--pass" => invocation.password = Some(value()?),
-                "--user" => invocation.user = Some(value()?),
-                "-n" => invocation.database = Some(value()?),
-                "-u" => invocation.parse_uri(&value()?)?,
-                "-r" => invocation.repeats = Some(value()?),
-                "-i" => invocation.interval = Some(value()?),
-                "-t" => invocation.connect_timeout = Some(value()?),
-                "--pattern" => invocation.pattern = Some(value()?),
-                "--scan" => invocation.is_scan = true,
-                "-c" => invocation.follows_redirects = true,
-                "-e" => invocation.fails_on_error = true,
-                "-x" => invocation.reads_last_argument = true,
-                "-v" | "--version" => invocation.asks_version = true,
-                "--no-raw" | "--raw" => invocation.is_formatted = Some(arg == "--no-raw"),
-                "--no-auth-warning" => invocation.is_quiet = true,
-                "--csv" => invocation.is_csv = true,
-                "--tls" => invocation.uses_tls = true,
-                option if IGNORED.contains(&option) => drop(value()?),
-                "--insecure" | "-2" | "-4" => {}
-                option
-                    if option.starts_with("--cluster")
-                        || option == "--verbose"
-                        || !invocation.manager.is_empty() =>
-                {
-                    invocation.manager.push(arg.clone())
-                }
-                option if UNSUPPORTED.split(' ').any(|it| it == option) => {
-                    return Err(Refusal::Unsupported(arg.clone()));
-                }
-                option if option.starts_with('-') => return Err(Refusal::Unknown(arg.clone())),
-                _ => invocation.command = [arg].into_iter().chain(args.by_ref()).cloned().collect(),
-            }
+            refusals.extend(all.take(arg, &mut args).err());
         }
-        Ok(invocation)
+        (all, refusals)
+    }
+
+    fn take(&mut self, arg: &str, args: &mut std::slice::Iter<'_, String>) -> Result<(), Refusal> {
+        let mut value = || args.next().cloned().ok_or_else(|| Refusal::NoValue(arg.to_owned()));
+        match arg {
+            "-h" => self.host = Some(value()?),
+            "-p" => self.port = Some(value()?),
+            "-a" | "--pass" => self.password = Some(value()?),
+            "--user" => self.user = Some(value()?),
+            "-n" => self.database = Some(value()?),
+            "-u" => self.parse_uri(&value()?)?,
+            "-r" => self.repeats = Some(value()?),
+            "-i" => self.interval = Some(value()?),
+            "-t" => self.connect_timeout = Some(value()?),
+            "--pattern" => self.pattern = Some(value()?),
+            "--scan" => self.is_scan = true,
+            "-c" => self.follows_redirects = true,
+            "-e" => self.fails_on_error = true,
+            "-x" => self.reads_last_argument = true,
+            "-v" | "--version" => self.asks_version = true,
+            "--no-raw" | "--raw" => self.is_formatted = Some(arg == "--no-raw"),
+            "--no-auth-warning" => self.is_quiet = true,
+            "--csv" => self.is_csv = true,
+            "--tls" => self.uses_tls = true,
+            option if IGNORED.contains(&option) => drop(value()?),
+            "--insecure" | "-2" | "-4" => {}
+            option
+                if option.starts_with("--cluster") || option == "--verbose" || !self.manager.is_empty() =>
+            {
+                self.manager.push(arg.to_owned())
+            }
+            option if UNSUPPORTED_WITH_VALUE.split(' ').any(|it| it == option) => {
+                self.socket = value().ok().filter(|_| option == "-s").or(self.socket.take());
+                return Err(Refusal::Unsupported(arg.to_owned()));
+            }
+            option if UNSUPPORTED.split(' ').any(|it| it == option) => {
+                return Err(Refusal::Unsupported(arg.to_owned()));
+            }
+            option if option.starts_with('-') => return Err(Refusal::Unknown(arg.to_owned())),
+            _ => self.command = [arg.to_owned()].into_iter().chain(args.cloned()).collect(),
+        }
+        Ok(())
     }
 
     /// Parses `redis://user:password@host:port/database`.
