@@ -1,4 +1,5 @@
-//! Where passwords stand among the words of a command, of a call of redis-cli, or of a line of a configuration.
+//! Finds secrets. [`secrets`] knows the syntax of commands, of redis-cli and of configurations. [`is_sensitive`] is for any other text, and
+//! goes by names.
 
 use std::ops::Range;
 use vitrine_core::{command_table, config};
@@ -17,6 +18,16 @@ pub const SETTINGS: [&str; 7] = [
 pub const OPTIONS: [&str; 3] = ["-a", "--pass", "--cluster-from-pass"];
 /// The commands that can have a password.
 pub const COMMANDS: [&str; 6] = ["auth", "hello", "migrate", "config", "sentinel", "acl"];
+
+/// Parts of the names of variables, options, directives and annotations whose value may be a secret.
+const SENSITIVE: [&str; 8] =
+    ["pass", "auth", "secret", "token", "credential", "rename", "checksum", "last-applied"];
+
+/// Returns true if a secret may follow a word, or be in a line, because of a name in it.
+pub fn is_sensitive(text: &str) -> bool {
+    let text = text.to_ascii_lowercase().replace("--no-auth-warning", "").replace("rdbchecksum", "");
+    SENSITIVE.iter().any(|part| text.contains(part)) || OPTIONS.contains(&&*text) || text == "user"
+}
 
 /// What a word is that belongs to a login.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,7 +2,8 @@
 
 use super::words::split_args;
 use vitrine_core::resp::{encode_command, show_requests};
-use vitrine_data::secrets::{Secret, command_at, secrets};
+use vitrine_core::sim::scenario::PREFIX;
+use vitrine_data::secrets::{COMMANDS, SETTINGS, Secret, command_at, is_sensitive, secrets};
 
 /// The replacement for a password.
 pub const MASK: &str = "***";
@@ -19,6 +20,19 @@ fn words_of(line: &str) -> Vec<Vec<u8>> {
 pub fn is_login(line: &str) -> bool {
     let words = words_of(line);
     words.get(command_at(&words)).is_some_and(|word| word.eq_ignore_ascii_case(b"auth"))
+}
+
+/// Returns true if a line that was typed into a terminal may have a secret, and so must not be stored.
+pub fn has_secret(line: &str) -> bool {
+    let lower = line.trim_start().to_ascii_lowercase();
+    // A command can follow a prompt or kubectl, or be in quotes.
+    let words: Vec<Vec<u8>> =
+        lower.split([' ', '\t', '"', '\'']).filter(|word| !word.is_empty()).map(Vec::from).collect();
+    let starts = COMMANDS.iter().filter_map(|name| words.iter().position(|word| word == name.as_bytes()));
+    let has_files = lower.starts_with(PREFIX) || lower.starts_with("kubectl");
+    starts.chain([0]).any(|at| secrets(&words[at..]).iter().any(Option::is_some))
+        || SETTINGS.iter().any(|name| lower.contains(name))
+        || has_files && (is_sensitive(&lower) || lower.contains("user "))
 }
 
 /// A line for redis-cli with [`MASK`] in place of its passwords. A line without any stays as it is.
@@ -42,6 +56,31 @@ pub fn masked(line: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_secret_is_found_in_any_line_of_a_terminal() {
+        for line in [
+            "ACL SETUSER u >pw",
+            "acl setuser u on '>p w'",
+            "AUTH\tpw",
+            "MIGRATE h 1 k 0 5 AUTH2 ann pw",
+            "SENTINEL SET m auth-pass pw",
+            "redis-cli -a pw --cluster check x",
+            "A1> AUTH pw",
+            ":each> ACL SETUSER u >pw",
+            ":workload app password pw",
+            ":restart A1 conf \"port 1\\nuser u on >pw\"",
+            "kubectl exec r -- sh -c 'redis-cli -a pw ping'",
+            "kubectl set env sts/r REDIS_PASSWORD=pw",
+        ] {
+            assert!(has_secret(line), "{line}");
+        }
+        for line in
+            ["", "SET user:1 ann", "GET token", "RENAME a b", "ACL LIST", ":kill A1", "kubectl get pods -A"]
+        {
+            assert!(!has_secret(line), "{line}");
+        }
+    }
 
     #[test]
     fn passwords_are_masked_and_nothing_else() {

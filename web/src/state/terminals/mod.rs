@@ -9,6 +9,7 @@ use routes::Routes;
 use scrollback::Scrollback;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
+use vitrine_protocol::shared::secrets::has_secret;
 use vitrine_protocol::shared::words::shortened;
 use vitrine_protocol::{TermEntry, TermKind};
 
@@ -32,15 +33,15 @@ impl TermTab {
     /// A tab with the history that this browser remembers of it.
     fn remembered(tab: u16) -> TermTab {
         let lines = preferences::remembered(&format!("history-{tab}")).unwrap_or_default();
-        let history = lines.lines().map(str::to_owned).collect::<Vec<_>>();
+        // Earlier releases stored some passwords.
+        let history = lines.lines().filter(|line| !has_secret(line)).map(str::to_owned).collect::<Vec<_>>();
         TermTab { history: Rc::new(history), ..TermTab::default() }
     }
 
     /// Adds a line to the history, but no password (`isSensitiveCommand`, redis-cli.c 7.0.15).
     fn remember(&mut self, tab: u16, line: &str) {
-        let lower = line.trim().to_ascii_lowercase();
-        let secret = ["auth ", "requirepass", "masterauth"].iter().any(|word| lower.contains(word));
-        if lower.is_empty() || secret || self.history.last().is_some_and(|last| last == line) {
+        if line.trim().is_empty() || has_secret(line) || self.history.last().is_some_and(|last| last == line)
+        {
             return;
         }
         let history = Rc::make_mut(&mut self.history);

@@ -6,6 +6,7 @@ use crate::Diff;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 use std::ops::Range;
 use vitrine_collections::OrdSet;
+use vitrine_data::secrets::is_sensitive;
 use vitrine_files::outgoing::{Secrets, comment_start};
 use vitrine_kubernetes::manifest::fields::{kind, name};
 use vitrine_kubernetes::manifest::{Value, read_objects};
@@ -14,9 +15,6 @@ use vitrine_kubernetes::manifest::{Value, read_objects};
 const CONTEXT_LINES: usize = 3;
 /// What [`Secrets::hide`] puts in place of a secret.
 const MASK: &str = "…";
-/// Parts of the names of variables, options and directives whose value may be a secret.
-const SENSITIVE: [&str; 8] =
-    ["pass", "auth", "secret", "token", "credential", "rename-command", "checksum", "last-applied"];
 
 /// Returns a line without secrets. It may have one that no server uses, so any doubt masks its rest.
 fn masked(secrets: &Secrets, line: &str) -> String {
@@ -26,9 +24,7 @@ fn masked(secrets: &Secrets, line: &str) -> String {
         let bare = word.trim_matches(|c: char| c.is_whitespace() || "\"',".contains(c)).to_ascii_lowercase();
         // A variable's name is no secret, and announces none.
         let is_reference = bare.starts_with('$') && !bare.contains(":-");
-        let is_sensitive =
-            SENSITIVE.iter().any(|part| bare.contains(part)) && bare != "--no-auth-warning" && !is_reference
-                || ["-a", "user", "value:"].contains(&bare.as_str());
+        let is_sensitive = is_sensitive(&bare) && !is_reference || bare == "value:";
         let next = line[end..].trim_start_matches([' ', '"', '\'']).trim_end();
         let is_variable = next.starts_with('$') && !next.contains(":-");
         if let Some(at) = word.find("://") {
