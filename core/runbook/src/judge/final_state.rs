@@ -31,12 +31,17 @@ impl Rehearsal {
         self.observe();
         for problem in self.problems() {
             let old = self.judge.initial_problems.iter().find(|old| problem.is_part_of(old));
-            let Problem { subjects, mut finding, .. } = problem;
+            let Problem { kind, subjects, mut finding } = problem;
             match old {
                 Some(old) if old.subjects == subjects => continue,
-                // A repair that leaves the cluster down has failed.
+                // A repair that leaves slots unserved or the cluster down has failed.
                 Some(_)
-                    if self.judge.nodes.iter().all(|it| !it.is_ready || it.slots == 0 || it.cluster_ok) =>
+                    if kind != Kind::UnservedSlots
+                        && self
+                            .judge
+                            .nodes
+                            .iter()
+                            .all(|it| !it.is_ready || it.slots == 0 || it.cluster_ok) =>
                 {
                     finding.level = finding.level.max(Level::Warning);
                     finding.text += " This is what is left of a problem from before the first line.";

@@ -42,7 +42,7 @@ pub(super) enum Subject {
 }
 
 pub(super) struct Problem {
-    kind: Kind,
+    pub kind: Kind,
     pub subjects: OrdSet<Subject>,
     pub finding: Finding,
 }

@@ -49,7 +49,10 @@ impl Rehearsal {
         }
         self.judge.recovery.excused_until_us = now_us;
         let problems = self.problems();
-        self.judge.initial_problems.retain(|old| problems.iter().any(|it| it.is_part_of(old)));
+        // A repaired part must not stay excused, because a later line can break it again.
+        self.judge
+            .initial_problems
+            .retain(|old| problems.iter().any(|it| it.is_part_of(old) && it.subjects == old.subjects));
     }
 
     /// Samples the keys before a step, if there were none to sample before the first line.

@@ -44,12 +44,22 @@ fn a_broken_link_is_an_error_only_if_the_runbook_changes_something() {
 }
 
 #[test]
-fn a_partial_repair_fails_if_the_cluster_stays_down() {
-    for (full_coverage, level) in [("no", Level::Warning), ("yes", Level::Error)] {
+fn a_partial_repair_fails_if_slots_stay_unserved() {
+    for full_coverage in ["no", "yes"] {
         let setup = format!(
             "{EMPTY}\nA1> CONFIG SET cluster-require-full-coverage {full_coverage}\nA1> CLUSTER ADDSLOTSRANGE 2 16383"
         );
         let report = check_script(&setup, "A1> CLUSTER ADDSLOTS 0");
-        assert_eq!(assert_finding(&report, 1, Topic::Slots, "serves 1 slot"), level);
+        assert_eq!(assert_finding(&report, 1, Topic::Slots, "serves 1 slot"), Level::Error);
     }
+}
+
+#[test]
+fn a_problem_that_is_repaired_and_caused_again_is_an_error() {
+    let setup = format!("{SIX}\n{OPEN_SLOTS}\nA1> CONFIG SET min-replicas-to-write 2");
+    let script = "B1> CLUSTER SETSLOT 7 STABLE\nA1> CONFIG SET min-replicas-to-write 0\nsleep 8\nB1> CLUSTER SETSLOT 7 IMPORTING $id(A1)";
+    assert_eq!(
+        assert_finding(&check_script(&setup, script), 4, Topic::Slots, "left open on B1"),
+        Level::Error
+    );
 }
