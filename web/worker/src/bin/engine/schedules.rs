@@ -50,7 +50,7 @@ impl Schedules {
         let (micros, round_trip_us) = (|ms: f64| (ms * 1000.0) as u64, 2 * net.latency_us + net.jitter_us);
         let span = |(at_ms, server)| RequestSpan { us: micros(at_ms)..micros(at_ms) + round_trip_us, server };
         let requests = sent.into_iter().map(|group| group.into_iter().map(span).collect()).collect();
-        let baseline = Baseline { topology, requests, duration_us: micros(duration_ms) };
+        let baseline = Baseline { topology, requests, duration_us: micros(duration_ms), is_concurrent: true };
         let generator = Generator::new(baseline, seed.into(), Some(&faults), max_faults)
             .map_err(|why| JsError::new(&why))?;
         Ok(Some(Schedules { generator, last: None, smallest: None, tried: Vec::new() }))

@@ -36,6 +36,8 @@ const KINDS: [(&str, Kind); 9] = [
 #[doc(hidden)]
 pub struct Generator {
     baseline: Baseline,
+    /// The seed of the baseline's run.
+    seed: u64,
     seeds: Rng,
     kinds: Vec<Kind>,
     max_faults: u32,
@@ -87,7 +89,7 @@ impl Generator {
         };
         // Only these two make a replica miss acknowledged writes, so they are drawn twice as often.
         kinds.extend(kinds.clone().into_iter().filter(|kind| matches!(kind, Kind::Split | Kind::Lag)));
-        Ok(Generator { baseline, seeds: Rng::new(seed), kinds, max_faults })
+        Ok(Generator { baseline, seed, seeds: Rng::new(seed), kinds, max_faults })
     }
 
     fn request(&self, rng: &mut Rng) -> &RequestSpan {
@@ -116,7 +118,15 @@ impl Generator {
         let mut faults = Vec::new();
         while faults.len() < count {
             let kind = *pick(rng, &self.kinds);
-            let fault = self.fault(rng, kind, focus);
+            let mut fault = self.fault(rng, kind, focus);
+            // A reset matters most while a reply is on its way, so this one follows delayed replies.
+            if kind == Kind::AppReset && faults.len() + 1 < count && self.is_varied(rng) {
+                let (RequestSpan { us, server }, delay_us) =
+                    (self.request(rng), pick(rng, &LATENCIES_MS) * 1000);
+                let command = format!("latency {APP} {server} backward {}", show_time(2 * delay_us));
+                faults.push(TimedFault { at_us: us.start, command, for_us: Some(delay_us), simpler: None });
+                (fault.at_us, fault.command) = (us.end + delay_us, format!("reset {APP} {server}"));
+            }
             let end_us = self.baseline.duration_us.min(fault.at_us + fault.for_us.unwrap_or(0));
             // A lagging replica loses writes only if its master fails meanwhile.
             if kind == Kind::Lag && faults.len() + 1 < count && !outages.is_empty() && rng.below(3) > 0 {
@@ -130,7 +140,12 @@ impl Generator {
             }
             faults.push(fault);
         }
-        Schedule { seed, faults }
+        Schedule { seed: if self.is_varied(rng) { self.seed } else { seed }, faults }
+    }
+
+    /// Returns true for half of the choices that only concurrent clients need.
+    fn is_varied(&self, rng: &mut Rng) -> bool {
+        self.baseline.is_concurrent && rng.below(2) == 0
     }
 
     fn fault(&self, rng: &mut Rng, kind: Kind, focus: &String) -> TimedFault {
@@ -149,7 +164,9 @@ impl Generator {
                     topology.nodes.iter().filter(|it| *it != master).map(String::as_str).collect();
                 let replica = topology.replicas.iter().find(|(of, _)| of == master);
                 let cut = replica.map(|(_, replica)| format!("cut {master} {replica}"));
-                (format!("partition {master} {APP} | {}", others.join(" ")), cut)
+                // An application on neither side reaches both masters.
+                let side = if self.is_varied(rng) { master.clone() } else { format!("{master} {APP}") };
+                (format!("partition {side} | {}", others.join(" ")), cut)
             }
             Kind::Lag => {
                 let own: Vec<_> = topology.replicas.iter().filter(|(of, _)| of == master).collect();

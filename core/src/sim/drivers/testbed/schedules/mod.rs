@@ -20,6 +20,9 @@ pub struct Baseline {
     /// The workload's requests, in groups that are not empty. Each group is aimed at equally often, so a rare command is not overlooked.
     pub requests: Vec<Vec<RequestSpan>>,
     pub duration_us: u64,
+    /// Whether its clients have their own timers and random numbers, as in JavaScript. Then another seed moves their requests, and several of
+    /// them can be on different sides of a split.
+    pub is_concurrent: bool,
 }
 
 /// The nodes at the start of the workload.

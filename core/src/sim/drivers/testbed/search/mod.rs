@@ -145,7 +145,7 @@ impl Search {
 
     fn explore<T>(&self, test: &mut Test<T>, first: Trial) -> Result<Summary, Counterexample> {
         let Trial { topology, requests, duration_us, .. } = first;
-        let baseline = Baseline { topology, requests: vec![requests], duration_us };
+        let baseline = Baseline { topology, requests: vec![requests], duration_us, is_concurrent: false };
         let mut generator =
             Generator::new(baseline, self.options.seed, self.kinds.as_deref(), self.max_faults)
                 .map_err(Counterexample::untested)?;
