@@ -3,7 +3,7 @@
 use super::words::split_args;
 use vitrine_core::resp::{encode_command, show_requests};
 use vitrine_core::sim::scenario::PREFIX;
-use vitrine_data::secrets::{COMMANDS, SETTINGS, Secret, command_at, is_sensitive, secrets};
+use vitrine_data::secrets::{SETTINGS, Secret, command_at, is_sensitive, secrets};
 
 /// The replacement for a password.
 pub const MASK: &str = "***";
@@ -24,15 +24,14 @@ pub fn is_login(line: &str) -> bool {
 
 /// Returns true if a line that was typed into a terminal may have a secret, and so must not be stored.
 pub fn has_secret(line: &str) -> bool {
-    let lower = line.trim_start().to_ascii_lowercase();
-    // A command can follow a prompt or kubectl, or be in quotes.
-    let words: Vec<Vec<u8>> =
-        lower.split([' ', '\t', '"', '\'']).filter(|word| !word.is_empty()).map(Vec::from).collect();
-    let starts = COMMANDS.iter().filter_map(|name| words.iter().position(|word| word == name.as_bytes()));
+    let lower = line.to_ascii_lowercase().split_whitespace().collect::<Vec<_>>().join(" ");
+    // A command can follow a prompt or kubectl, or be in quotes. `-A` is an option of kubectl.
+    let words = line.split([' ', '\t', '"', '\'']).filter(|word| !["", "-A"].contains(word));
     let has_files = lower.starts_with(PREFIX) || lower.starts_with("kubectl");
-    starts.chain([0]).any(|at| secrets(&words[at..]).iter().any(Option::is_some))
-        || SETTINGS.iter().any(|name| lower.contains(name))
-        || has_files && (is_sensitive(&lower) || lower.contains("user "))
+    secrets(&words.map(Vec::from).collect::<Vec<_>>()).iter().any(Option::is_some)
+// These count anywhere, because a line with a mistake has the password too.
+|| SETTINGS.iter().chain(&["auth ", "auth2 ", "setuser"]).any(|name| lower.contains(name))
+|| has_files && (is_sensitive(&lower) || lower.contains("user "))
 }
 
 /// A line for redis-cli with [`MASK`] in place of its passwords. A line without any stays as it is.
@@ -67,6 +66,8 @@ mod tests {
             "SENTINEL SET m auth-pass pw",
             "redis-cli -a pw --cluster check x",
             "A1> AUTH pw",
+            "A1>AUTH pw",
+            "ACL SETUSER u on pw",
             ":each> ACL SETUSER u >pw",
             ":workload app password pw",
             ":restart A1 conf \"port 1\\nuser u on >pw\"",
@@ -75,9 +76,15 @@ mod tests {
         ] {
             assert!(has_secret(line), "{line}");
         }
-        for line in
-            ["", "SET user:1 ann", "GET token", "RENAME a b", "ACL LIST", ":kill A1", "kubectl get pods -A"]
-        {
+        for line in [
+            "",
+            "SET user:1 ann",
+            "GET token",
+            "RENAME a b",
+            "ACL LIST",
+            ":kill A1",
+            "kubectl get pods -A -o wide",
+        ] {
             assert!(!has_secret(line), "{line}");
         }
     }

@@ -35,6 +35,9 @@ impl TermTab {
         let lines = preferences::remembered(&format!("history-{tab}")).unwrap_or_default();
         // Earlier releases stored some passwords.
         let history = lines.lines().filter(|line| !has_secret(line)).map(str::to_owned).collect::<Vec<_>>();
+        if history.len() < lines.lines().count() {
+            preferences::remember(&format!("history-{tab}"), &history.join("\n"));
+        }
         TermTab { history: Rc::new(history), ..TermTab::default() }
     }
 
