@@ -104,7 +104,7 @@ pub fn of_redis_cli(mut args: &[String]) -> Option<Effect> {
             }
         }
         match command.first() {
-            // After an option such as `--verbose`, all words count as the cluster manager's.
+            // After an option such as `--cluster-yes`, all words count as the cluster manager's.
             None => return manager.get(1..).and_then(of_redis_cli).or(found),
             Some(word) if is_redis_command(word) => return Some(of_redis(&command)),
             // A variable may hold options, so the command can still follow.

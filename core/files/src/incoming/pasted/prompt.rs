@@ -2,7 +2,7 @@
 
 use super::super::words::file_name;
 use super::address::{Address, LOCAL};
-use vitrine_kubernetes::container::redis_cli::Invocation;
+use vitrine_kubernetes::container::redis_cli::{Invocation, Refusal};
 
 /// Longer lines are not commands.
 const LINE_LEN_MAX: usize = 4096;
@@ -149,10 +149,11 @@ fn remote<'a>(words: &[&'a str]) -> Option<&'a str> {
 
 /// Reads the arguments of redis-cli.
 fn redis_cli(words: &[&str], machine: &str) -> Command {
-    let (options, _) = Invocation::scan(&words.iter().map(|&word| word.to_owned()).collect::<Vec<_>>());
+    let (options, refusals) =
+        Invocation::scan(&words.iter().map(|&word| word.to_owned()).collect::<Vec<_>>());
     let host = options.host.as_deref().unwrap_or(LOCAL).trim_matches(['[', ']']);
     let port = options.port.map_or(6379, |port| port.parse().unwrap_or(0));
-    let server = if host.is_empty() || host.contains('$') {
+    let server = if host.is_empty() || host.contains('$') || refusals.contains(&Refusal::InvalidUri) {
         Address::new("", port)
     } else {
         on(machine, Address::new(host, port))

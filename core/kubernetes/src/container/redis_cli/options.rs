@@ -5,8 +5,9 @@ const IGNORED: [&str; 8] =
     ["--cacert", "--cacertdir", "--cert", "--key", "--sni", "--tls-ciphers", "--tls-ciphersuites", "--count"];
 /// The real options that are not simulated, without and with a value.
 const UNSUPPORTED: &str = "-3 -6 --askpass --bigkeys --help --hotkeys --json --keystats --latency --latency-dist --latency-history \
-    --ldb --memkeys --pipe --quoted-input --quoted-json --replica --slave --stat";
-const UNSUPPORTED_WITH_VALUE: &str = "-s -d -D -X --eval --functions-rdb --intrinsic-latency --lru-test --name --quoted-pattern --rdb --show-pushes";
+    --ldb --ldb-sync-mode --memkeys --mono --pipe --quoted-input --quoted-json --replica --slave --stat";
+const UNSUPPORTED_WITH_VALUE: &str = "-s -d -D -X --eval --functions-rdb --intrinsic-latency --lru-test --memkeys-samples \
+    --name --pipe-timeout --quoted-pattern --rdb --show-pushes";
 
 /// Why a command line cannot be run. Each has the option.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -103,6 +104,7 @@ impl Invocation {
     }
 
     fn take(&mut self, arg: &str, args: &mut std::slice::Iter<'_, String>) -> Result<(), Refusal> {
+        let rest = args.as_slice();
         let mut value = || args.next().cloned().ok_or_else(|| Refusal::NoValue(arg.to_owned()));
         match arg {
             "-h" => self.host = Some(value()?),
@@ -126,6 +128,7 @@ impl Invocation {
             "--tls" => self.uses_tls = true,
             option if IGNORED.contains(&option) => drop(value()?),
             "--insecure" | "-2" | "-4" => {}
+            "--verbose" if self.manager.is_empty() && !rest.iter().any(|it| it == "--cluster") => {}
             option
                 if option.starts_with("--cluster") || option == "--verbose" || !self.manager.is_empty() =>
             {
