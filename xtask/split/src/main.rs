@@ -36,7 +36,14 @@ fn main() -> Result<()> {
         fs::write(&path, sizes).with_context(|| format!("cannot write {}", path.display()))?;
     }
     if !unmatched.is_empty() {
-        bail!("these paths in xtask/split/src/parts.rs match no function. Update or remove them:{unmatched}");
+        let message = format!(
+            "these paths in xtask/split/src/parts.rs match no function. Update or remove them:{unmatched}"
+        );
+        // Another compiler may inline a listed function, and that must not stop a user's build.
+        if std::env::var_os("VITRINE_STRICT_PARTS").is_some() {
+            bail!(message);
+        }
+        eprintln!("warning: {message}");
     }
     Ok(())
 }

@@ -65,6 +65,7 @@ impl ZoneLoss {
     }
 }
 
+#[inline(never)]
 pub(crate) fn zone_losses(hosts: &Hosts, zones: &[Zone]) -> Vec<ZoneLoss> {
     let running = || hosts.present().filter(|(_, process)| process.life == Life::Running);
     let members =

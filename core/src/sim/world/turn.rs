@@ -166,7 +166,7 @@ impl World {
             return self.hosts.set_timer(index);
         }
         if self.sizes.has_declared_size() {
-            self.sizes.after_turn(&mut self.hosts, index);
+            self.sizes.before_outputs(&mut self.hosts, index);
         }
         let Some(mut program) = self.hosts.procs[index].program.take() else { return };
         let cause = self.hosts.s.trace.cause;

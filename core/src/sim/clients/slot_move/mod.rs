@@ -61,6 +61,7 @@ impl Clients {
     }
 
     /// Begins a move that was checked; gives the number of its client.
+    #[inline(never)]
     pub fn begin_slot_move(
         &mut self,
         hosts: &mut Hosts,

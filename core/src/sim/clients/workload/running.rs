@@ -100,6 +100,7 @@ impl Clients {
             .ok_or_else(|| format!("no workload named `{name}` is running"))
     }
 
+    #[inline(never)]
     pub fn begin_workload(&mut self, hosts: &mut Hosts, name: String, workload: Workload) -> ClientId {
         let (seeds, discovery) = seeds_of(hosts, &workload);
         let address = |&seed: &NodeId| {

@@ -122,7 +122,9 @@ fn names(action: &Op, name: &str) -> bool {
     let link = |link: &crate::sim::model::fault::Link| link.a == name || link.b == name;
     match action {
         Op::Fault { fault, .. } => {
-            fault.link().is_some_and(link) || fault.node().is_some_and(|node| node == name)
+            fault.link().is_some_and(link)
+                || fault.as_dns().is_some_and(|dns| [dns.host, dns.name].contains(&name))
+                || fault.node().is_some_and(|node| node == name)
         }
         Op::ResetConnections { link: at, .. } => link(at),
         Op::Start { node }

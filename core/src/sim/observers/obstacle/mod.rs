@@ -136,6 +136,7 @@ impl Explainer<'_> {
         format!("needs a full sync from {}{delay}", self.master_name(replica))
     }
 
+    #[inline(never)]
     pub fn takeover_obstacle(&self, replica: NodeId) -> Option<String> {
         let node = self.hosts.node_at(replica)?;
         let wait = node.takeover_wait(self.hosts.clocks_of(replica))?;

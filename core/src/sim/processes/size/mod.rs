@@ -147,7 +147,7 @@ impl Sizes {
     }
 
     /// A node has its inputs, and its turn is about to end.
-    pub fn after_turn(&mut self, hosts: &mut Hosts, index: NodeId) {
+    pub fn before_outputs(&mut self, hosts: &mut Hosts, index: NodeId) {
         let member = *self.member(index);
         let Some(node) = hosts.procs[index].node() else { return };
         let (is_linked, follows) =
