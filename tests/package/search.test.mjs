@@ -38,6 +38,15 @@ async function ping(server) {
 
 test("a search is a test function", Vitrine.search({ ...SINGLE, faults: ["app-latency"] }, ping));
 
+test("a reset hits the reply to a command that is sent at a random time", async () => {
+  const workload = async (server) => {
+    const redis = new Redis(server.ioredis()).on("error", () => {});
+    for (let i = 0; i < 5; i++) await sleep(Math.random() * 1000).then(() => redis.incr("n"));
+  };
+  const isExact = async (server) => (await server.command("redis", "GET n")) === "5";
+  assert.match(await failure({ ...SINGLE, faults: ["app-reset"], schedules: 30 }, workload, isExact), /reset app redis/);
+});
+
 test("a search that tests nothing fails", async () => {
   assert.match(await failure(SINGLE, () => sleep(100)), /sent nothing to these servers/);
   assert.match(await failure({ ...SINGLE, faults: ["lag"] }, ping), /Only 0 of 5 schedules injected a fault/);

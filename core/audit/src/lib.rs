@@ -8,6 +8,9 @@
 //!
 //! The coordinator has no world. It merges plain measurements in a fixed order, so the report does not depend
 //! on the number of threads. A runner uses `async` without a runtime, only to yield every few events.
+//!
+//! - **Size-dependent failures are runs too** (`incidents.rs`): a save, a full sync, a short break and a hanging resolver.
+//! - **Each runner opens its own world**, because a world cannot move between threads.
 
 mod baseline;
 pub mod cause;

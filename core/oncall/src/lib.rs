@@ -7,6 +7,13 @@
 //!
 //! Time passes only through moves, so an attempt is just the text, a seed and a list of lines.
 //! Like the audit, this crate uses `async` without a runtime, only to yield every few events.
+//!
+//! - **An incident has its own world and its own screen.** The simulator's panels and `window.vitrine` never see that world, so a new panel
+//!   cannot reveal a cause.
+//! - **The judge works on copies, and never looks at the commands.** Its messages state symptoms, because a learner can ask for a verdict
+//!   at any time.
+//! - **Lost data is found by looking up keys** (`run/data.rs`). For the ledger, FLUSHALL is an ordinary write, and a key from a file is no
+//!   write at all.
 
 #![allow(missing_docs)]
 #![warn(clippy::too_many_lines)]

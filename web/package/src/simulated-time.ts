@@ -1,5 +1,11 @@
 // `time: "simulated"`: one clock for the servers and for the process. Time advances only while the process has nothing else to do, and then
 // jumps to the next event, so a run does not depend on the speed of the machine.
+//
+// - The process is idle when no immediate, file operation or thread pool job is pending.
+// - The fake clock is global, not per async context. Setup hooks and node-redis's timers run outside a test's context. Timers that bypass
+//   it are moved onto it (`native-timers.ts`).
+// - Closing drops timers, and tells no client. So clients of one run cannot wake up in the next, and a search needs no cleanup from its
+//   workload.
 
 import { CLOSED, type Driven, type Driver, Queue, Tasks } from "./driver.js";
 import { FakeClock } from "./fake-clock.js";
