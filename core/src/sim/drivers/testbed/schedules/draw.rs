@@ -7,6 +7,8 @@ use crate::sim::drivers::testbed::application::APP;
 use crate::sim::support::units::show_time;
 
 const LATENCIES_MS: [u64; 6] = [10, 50, 200, 500, 1000, 3000];
+/// With another seed, a request is sent at a slightly different time.
+const MARGIN_US: u64 = 5000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -97,7 +99,11 @@ impl Generator {
             [only] => only,
             groups => pick(rng, groups),
         };
-        pick(rng, group)
+        if !self.baseline.is_concurrent {
+            return pick(rng, group);
+        }
+        // Early requests are likelier: they set up state, and leave time for a failover to matter.
+        &group[(rng.below(10_000).pow(3) / 1000 * group.len() as u64 / 1_000_000_000) as usize]
     }
 
     pub fn draw(&mut self) -> Schedule {
@@ -127,6 +133,9 @@ impl Generator {
                 faults.push(TimedFault { at_us: us.start, command, for_us: Some(delay_us), simpler: None });
                 (fault.at_us, fault.command) = (us.end + delay_us, format!("reset {APP} {server}"));
             }
+            if stops_master(&kind) && faults.len() + 1 < self.max_faults as usize && self.is_varied(rng) {
+                faults.extend(self.lag_before(rng, &mut fault, focus));
+            }
             let end_us = self.baseline.duration_us.min(fault.at_us + fault.for_us.unwrap_or(0));
             // A lagging replica loses writes only if its master fails meanwhile.
             if kind == Kind::Lag && faults.len() + 1 < count && !outages.is_empty() && rng.below(3) > 0 {
@@ -141,6 +150,24 @@ impl Generator {
             faults.push(fault);
         }
         Schedule { seed: if self.is_varied(rng) { self.seed } else { seed }, faults }
+    }
+
+    /// Moves an outage to just after a request, and returns a fault that keeps that request from the replicas. The two rarely meet by chance.
+    fn lag_before(&self, rng: &mut Rng, outage: &mut TimedFault, master: &str) -> Option<TimedFault> {
+        let replicas = self.baseline.topology.replicas.iter().filter(|(of, _)| of == master);
+        let command = match &replicas.map(|(_, replica)| replica.as_str()).collect::<Vec<_>>()[..] {
+            all if all.is_empty() || !self.kinds.contains(&Kind::Lag) => return None,
+            [only] => format!("cut {master} {only}"),
+            all => format!("partition {master} | {}", all.join(" ")),
+        };
+        let request = &self.request(rng).us;
+        outage.at_us = request.end + MARGIN_US;
+        Some(TimedFault {
+            at_us: request.start.saturating_sub(MARGIN_US),
+            command,
+            for_us: outage.for_us,
+            simpler: None,
+        })
     }
 
     /// Returns true for half of the choices that only concurrent clients need.
@@ -215,3 +242,35 @@ impl Generator {
 
 /// Seeds are below this, so that they are short enough to type.
 const SEED_END: u64 = 1_000_000_000;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A lock is lost in this way. A search of 100 schedules must not miss that.
+    #[test]
+    fn one_schedule_in_30_keeps_the_first_write_from_the_replica_and_stops_the_master() {
+        let names = |text: &str| text.split(' ').map(str::to_owned).collect::<Vec<_>>();
+        let (nodes, masters) = (names("A1 A2 B1 B2 C1 C2"), names("A1 B1 C1"));
+        let replicas = masters.iter().cloned().zip(names("A2 B2 C2")).collect();
+        let topology = Topology { nodes, masters, replicas, detection_us: 5_000_000 };
+        let span = |n: u64| RequestSpan { us: n * 500_000..n * 500_000 + 400, server: "B1".into() };
+        let requests = vec![(1..32).map(span).collect()];
+        let baseline = Baseline { topology, requests, duration_us: 16_000_000, is_concurrent: true };
+        let mut generator = Generator::new(baseline, 1, None, 3).unwrap();
+
+        let loses_write = |schedule: Schedule| {
+            let has = |commands: &[&str], start_us: std::ops::Range<u64>| {
+                schedule.faults.iter().any(|it| {
+                    commands.contains(&&*it.command)
+                        && start_us.contains(&it.at_us)
+                        && it.for_us > Some(7_500_000)
+                })
+            };
+            has(&["cut B1 B2"], 0..500_000)
+                && has(&["kill B1", "crash B1", "pause B1", "cut B1 *"], 500_400..7_000_000)
+        };
+        let count = (0..3000).filter(|_| loses_write(generator.draw())).count();
+        assert!(count >= 100, "{count}");
+    }
+}
