@@ -61,7 +61,7 @@ pub fn workload_name(world: &World, purpose: &str, shard: &Shard) -> String {
 /// Returns the login for a master: from its files, or else from the user's last workload.
 fn login_for(world: &World, master: u32) -> Login {
     let logins = logins_of(world, master);
-    let mut of_workloads = world.actions().iter().filter_map(|record| match record.action.op() {
+    let mut of_workloads = world.ops().filter_map(|op| match op {
         Op::StartWorkload { workload, .. } if !workload.password.is_empty() => {
             Some(Login { user: workload.user, password: workload.password })
         }

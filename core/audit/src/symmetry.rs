@@ -51,7 +51,7 @@ fn tampered(world: &World) -> OrdSet<String> {
         Op::Fault { fault, .. } => fault.node().filter(|_| matches!(fault.scope(), Scope::Disk { .. })),
         _ => None,
     };
-    world.actions().iter().filter_map(|record| node_of(record.action.op())).collect()
+    world.ops().filter_map(node_of).collect()
 }
 
 /// Returns a directive without the node's own names and addresses.

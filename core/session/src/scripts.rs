@@ -299,14 +299,9 @@ impl Script {
 
 /// Adds a client. If the name is taken, as in a run that a script recorded, it gets a number.
 fn add_client(time: &mut Timeline, name: &str) -> Result<u32, String> {
-    let mut made = time.apply(Op::AddClient { name: name.to_owned() });
-    for number in 2.. {
-        if !made.as_ref().is_err_and(|why| why.contains("is taken")) {
-            break;
-        }
-        made = time.apply(Op::AddClient { name: format!("{name}-{number}") });
-    }
-    made?.ok_or_else(|| "No client was created.".to_owned())
+    let mut names = std::iter::once(name.to_owned()).chain((2..).map(|number| format!("{name}-{number}")));
+    let name = names.find(|it| time.world().is_free_name(it)).unwrap_or_default();
+    time.apply(Op::AddClient { name })?.ok_or_else(|| "No client was created.".to_owned())
 }
 
 /// Returns the Redis servers that were not removed.

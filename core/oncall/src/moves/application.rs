@@ -17,7 +17,7 @@ pub fn check_name(run: &Run, name: &str) -> Result<(), String> {
 
 /// Returns the settings with which a workload was last started, and how often it was started.
 pub fn current(world: &World, name: &str) -> (Workload, usize) {
-    let starts = world.actions().iter().filter_map(|record| match record.action.op() {
+    let starts = world.ops().filter_map(|op| match op {
         Op::StartWorkload { name: started, workload } if started == name => Some(workload),
         _ => None,
     });

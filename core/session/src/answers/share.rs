@@ -16,7 +16,7 @@ impl Answerable for RealServers {
 
 impl Answerable for Carried {
     fn answer(self, engine: &Engine) -> Result<u64, String> {
-        let uploads = engine.world().actions().iter().map(|record| match record.action.op() {
+        let uploads = engine.world().ops().map(|op| match op {
             Op::Upload { body, .. } => body.lens().0,
             _ => 0,
         });

@@ -4,7 +4,6 @@ use crate::answers::Answerable;
 use crate::engine::Engine;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::model::Op;
-use vitrine_core::sim::scenario::line_of;
 use vitrine_core::sim::workload::stats::WorkloadStats;
 use vitrine_protocol::questions::workload::{State, Workload, Workloads};
 
@@ -14,9 +13,9 @@ impl Answerable for Workloads {
         let world = engine.world();
         // The latest start command for each name.
         let mut lines: OrdMap<String, String> = OrdMap::new();
-        for record in world.actions().iter() {
-            if let Op::StartWorkload { name, .. } = record.action.op() {
-                lines.insert(name, line_of(&record.action));
+        for op in world.ops() {
+            if let Op::StartWorkload { name, .. } = &op {
+                lines.insert(name.clone(), op.to_string());
             }
         }
         let workload = |name: String| {

@@ -251,6 +251,10 @@ impl Action {
         self.clone().into()
     }
 
+    pub(crate) fn op_unless_bytes(&self) -> Option<Op> {
+        (!matches!(self, Action::Send { .. })).then(|| self.op())
+    }
+
     /// Changes that operation.
     #[doc(hidden)]
     pub fn edit(&mut self, change: impl FnOnce(&mut Op)) {
@@ -290,7 +294,7 @@ impl Action {
         self.op().version()
     }
 
-    /// `size`, `host` or `supervise` during a run, for a node or for [`ALL_NODES`].
+    /// `size`, `host` or `supervise` during a run, for a node or for `ALL_NODES`.
     pub fn set_machine(node: &str, change: &MachineChange) -> Action {
         Action::WriteConf { node: node.to_owned(), conf: change.comment() }
     }

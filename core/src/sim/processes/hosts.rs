@@ -106,13 +106,16 @@ impl Hosts {
     pub fn deploy(&mut self, id: NodeId, node: NodeSetup) {
         let (setup, deployment) = (Rc::make_mut(&mut self.setup), Rc::make_mut(&mut self.deployment));
         let (at, spec) = (id.0 as usize, NodeSpec::decode(&node.name, &node.ip, &node.conf));
+        let changes_gaps = setup.nodes.get(at).into_iter().chain([&node]).any(|it| Gaps::may_be_in(&it.conf));
         if at == setup.nodes.len() {
             setup.nodes.push(node);
             deployment.nodes.push(spec);
         } else {
             (setup.nodes[at], deployment.nodes[at]) = (node, spec);
         }
-        deployment.gaps = Gaps::in_setups(&[&self.origin.setup, setup]);
+        if changes_gaps {
+            deployment.gaps = Gaps::in_setups(&[&self.origin.setup, setup]);
+        }
     }
 
     /// Returns all nodes, including the removed ones.

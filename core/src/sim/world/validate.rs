@@ -18,6 +18,12 @@ use crate::sim::processes::faults::check::{check_fault, check_link, power_losses
 use crate::sim::processes::zones::{self, check_zone_name};
 
 impl World {
+    /// Returns true if a new client can have this name.
+    #[doc(hidden)]
+    pub fn is_free_name(&self, name: &str) -> bool {
+        !name.is_empty() && name != ANY_HOST && !self.clients.is_name_taken(&self.hosts, name)
+    }
+
     /// Whether something can be done to the world now, without doing it.
     ///
     /// # Errors
@@ -165,7 +171,7 @@ impl World {
             }
             Op::AddClient { name } => {
                 self.clients.check_capacity()?;
-                if name.is_empty() || name == ANY_HOST || self.clients.is_name_taken(&self.hosts, name) {
+                if !self.is_free_name(name) {
                     return Err(format!("`{name}` is taken or is not a valid name; choose another"));
                 }
                 None

@@ -184,6 +184,12 @@ impl World {
         &self.actions
     }
 
+    /// Returns the operations so far, except for sent bytes, which would be costly to copy.
+    #[doc(hidden)]
+    pub fn ops(&self) -> impl DoubleEndedIterator<Item = Op> + use<'_> {
+        self.actions.iter().filter_map(|record| record.action.op_unless_bytes())
+    }
+
     /// As [`World::node`], of all nodes in the order of the setup.
     pub fn nodes(&self) -> impl Iterator<Item = Option<&Node>> {
         self.hosts.procs.iter().map(|p| p.node())
