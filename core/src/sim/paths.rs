@@ -13,13 +13,13 @@ pub use crate::sim::processes::{process, size, supervisor};
 pub use crate::sim::support::{chunks, histogram};
 pub use crate::sim::world::{handover, recorder};
 
-/// Calls.
+/// The calls of an application, and their outcomes.
 pub mod calls {
     pub use crate::sim::clients::signs::{Outcome, SLOW_US};
     pub use crate::sim::observers::calls::*;
 }
 
-/// Checkers.
+/// Checks of consistency and liveness.
 pub mod check {
     pub use crate::sim::observers::check::*;
     pub use crate::sim::world::api::liveness::{held_up_until_us, trouble};
@@ -76,7 +76,7 @@ pub mod nodes {
     pub use crate::sim::observers::present::PresentNodes;
 }
 
-/// What is in a node's way, in words.
+/// Explains why a node cannot proceed.
 pub mod obstacle {
     pub use crate::sim::observers::obstacle::*;
     pub use crate::sim::support::text::seconds;
@@ -87,7 +87,7 @@ pub mod program {
     pub use crate::sim::model::program::ProgramKind;
 }
 
-/// Scenarios.
+/// The scenario language.
 pub mod scenario {
     pub use crate::sim::drivers::scenario::*;
     pub use crate::sim::model::deployment::CONF_LEN_MAX;
@@ -121,7 +121,7 @@ pub mod view {
     pub use crate::sim::processes::tape::{TAPE_LEN_MAX, TapeChange, TapeKind};
 }
 
-/// Workloads.
+/// Clients that generate load.
 pub mod workload {
     pub use crate::sim::clients::workload::*;
     pub use crate::sim::model::workload::{
@@ -130,7 +130,7 @@ pub mod workload {
     };
 }
 
-/// Zones.
+/// Availability zones.
 pub mod zones {
     pub use crate::sim::observers::zone_loss::{Voters, ZoneLoss};
     pub use crate::sim::processes::zones::*;

@@ -2,7 +2,7 @@
 //!
 //! What all of them share is the link (connect, send, decode replies, a timer); what they do with it is their kind: a plain
 //! client does what it is told and keeps the replies, a terminal is redis-cli ([`crate::sim::clients::terminal`]), and the operator forms a
-//! cluster ([`crate::sim::clients::form`]).
+//! cluster (`form.rs`).
 
 use crate::config::Config;
 use crate::host::NetError;

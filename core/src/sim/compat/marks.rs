@@ -4,7 +4,7 @@
 //! configuration that is written with another mark changes one, and it cannot change those of a start.
 //!
 //! The released actions cannot grow, so an action that changes only such a property carries the mark in its field `conf`. Read that field
-//! with [`Op::written_conf`], which is `None` for these.
+//! with `Op::written_conf`, which is `None` for these.
 
 use crate::sim::compat::startup;
 use crate::sim::model::machine::{Machine, MachinePart};

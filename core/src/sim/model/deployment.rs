@@ -22,7 +22,7 @@ pub const NAME_LEN_MAX: usize = 64;
 pub const CONF_PATH: &str = "/etc/redis.conf";
 
 /// Whether several nodes can have this address, each with another port: the loopback addresses, as when all servers run on one machine.
-/// Their hosts are apart even so, and fail one by one. Some worlds can share every address in this way: see [`Setup::may_share`].
+/// Their hosts are apart even so, and fail one by one. Some worlds can share every address in this way: see `Setup::may_share`.
 pub(crate) fn is_shared(ip: &str) -> bool {
     ip.starts_with("127.") || ip == "::1"
 }
@@ -66,7 +66,7 @@ pub enum Platform {
     },
 }
 
-/// A node as it was deployed. Later operations change its host and its disk, but not this.
+/// A node as it was deployed, or a pod as its server last started. Operations change its host and its disk, but not this.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[doc(hidden)]
 pub struct NodeSpec {

@@ -4,7 +4,7 @@
 //! Redis writes with one blocking `write` and knows at once how much went in. Here a write is under way until the disk has
 //! answered, and only one is, so that a write that the disk had no room for can be undone before another follows it. What is
 //! appended meanwhile goes out with the next write: group commit comes by itself. If the disk keeps a write waiting, the simulator
-//! blocks the process as the kernel would (`core/src/sim/blocked.rs`).
+//! blocks the process as the kernel would (`core/src/sim/processes/blocked.rs`).
 
 use super::super::disk::{DiskResult, Outbox};
 use crate::config::{AppendFsync, Config};

@@ -106,5 +106,5 @@ pub(crate) fn check_path(path: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// How many bytes of a file's own image [`World::restore`] takes for one node.
+/// How many bytes of a file's own image `World::restore` takes for one node.
 pub const IMAGE_LEN_MAX: usize = 1 << 30;

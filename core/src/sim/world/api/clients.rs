@@ -104,7 +104,7 @@ impl World {
         self.clients.app_view(&self.hosts, ClientId(client))
     }
 
-    /// The last [`LOG_LINES_MAX`] lines that an app has printed since its start, oldest first.
+    /// The last `LOG_LINES_MAX` lines that an app has printed since its start, oldest first.
     pub fn app_log(&self, name: &str) -> impl DoubleEndedIterator<Item = &AppLine> + use<'_> {
         self.clients.app_log(&self.hosts, name)
     }
