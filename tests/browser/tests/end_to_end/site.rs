@@ -63,7 +63,7 @@ fn check_commands(place: &str, step: &LessonStep, html: &str) {
         assert!(is_same, "{place}: {shown} is not {typed}");
     }
     for line in lines {
-        for text in [line.words.as_str(), line.code().unwrap_or_default()] {
+        for text in [line.words.as_str(), &line.code().unwrap_or_default()] {
             assert!(text_of(html).contains(&squeezed(text)), "{place} lacks {text}");
         }
     }
