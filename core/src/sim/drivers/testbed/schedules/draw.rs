@@ -134,6 +134,7 @@ impl Generator {
                 (fault.at_us, fault.command) = (us.end + delay_us, format!("reset {APP} {server}"));
             }
             if stops_master(&kind) && faults.len() + 1 < self.max_faults as usize && self.is_varied(rng) {
+                fault = self.fault_on(rng, kind, focus, focus);
                 faults.extend(self.lag_before(rng, &mut fault, focus));
             }
             let end_us = self.baseline.duration_us.min(fault.at_us + fault.for_us.unwrap_or(0));
@@ -179,6 +180,12 @@ impl Generator {
         let topology = &self.baseline.topology;
         let master = if rng.below(5) > 0 { focus } else { pick(rng, &topology.masters) };
         let node = if rng.below(3) > 0 { master } else { pick(rng, &topology.nodes) };
+        self.fault_on(rng, kind, master, node)
+    }
+
+    /// A fault of replication hits `master`, and any other `node`.
+    fn fault_on(&self, rng: &mut Rng, kind: Kind, master: &String, node: &str) -> TimedFault {
+        let topology = &self.baseline.topology;
         let latency = show_time(pick(rng, &LATENCIES_MS) * 1000);
         let (kill, app_cut) = (format!("kill {node}"), format!("cut {APP} {node}"));
         let (command, simpler) = match kind {
