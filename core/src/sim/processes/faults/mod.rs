@@ -23,7 +23,7 @@ use std::rc::Rc;
 /// An active fault, as an observer sees it.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct FaultEntry {
-    /// Its number, for [`EndFault`](Op::EndFault).
+    /// Its number, for `EndFault`.
     pub number: u32,
     /// What it is.
     pub fault: Fault,
