@@ -12,6 +12,7 @@ const OBJECT_KEYS: [&str; 5] = ["kind:", "items:", "metadata:", "data:", "spec:"
 /// Top-level keys of the common charts' values.
 const VALUES_KEYS: [&str; 4] = ["replicaCount:", "architecture:", "redis-ha:", "fullnameOverride:"];
 const TERRAFORM_BLOCKS: [&str; 3] = ["\"helm_release\"", "\"kubernetes_", "\"kubectl_manifest\""];
+const FENCE: &str = "```";
 /// What a kustomization is called in messages.
 pub(super) const KUSTOMIZATION: &str = "a kustomization";
 
@@ -64,7 +65,7 @@ fn terraform(text: &str) -> Problem {
 }
 
 /// Returns a manifest without the prompt line that a copy from a terminal begins with.
-pub(super) fn without_prompt(text: &str) -> &str {
+fn without_prompt(text: &str) -> &str {
     let (first, rest) = text.trim_start_matches('\n').split_once('\n').unwrap_or_default();
     let prints = ["kubectl ", "helm ", "kustomize "].iter().any(|program| first.contains(program));
     if prints && !first.starts_with('#') && !first.contains(": ") && !first.contains("<<") {
@@ -74,8 +75,24 @@ pub(super) fn without_prompt(text: &str) -> &str {
     }
 }
 
+/// Returns a manifest without what a copy from a terminal, a web page or Markdown adds.
+pub(super) fn without_decoration(text: &str) -> String {
+    // In a valid manifest, a no-break space is part of a value, and stays.
+    let has_false_spaces = ["\n\u{a0}", "\n \u{a0}", "kind:\u{a0}"].iter().any(|it| text.contains(it));
+    let text = without_prompt(text).replace('\u{a0}', if has_false_spaces { " " } else { "\u{a0}" });
+    if !text.lines().any(|line| line.starts_with(FENCE)) {
+        return text;
+    }
+    // A copy may begin or end inside a block, so the content decides what is kept. Each line keeps its number.
+    let lines: Vec<&str> = text.lines().collect();
+    let sections = lines.split(|line| line.starts_with(FENCE)).map(|section| {
+        let has_object = section.iter().any(|line| line.contains("kind:") || line.contains("\"kind\""));
+        section.iter().flat_map(|line| [if has_object { line } else { "" }, "\n"]).collect::<String>()
+    });
+    sections.collect::<Vec<_>>().join("---\n")
+}
+
 fn is_manifest(text: &str) -> bool {
-    let text = without_prompt(text);
     let is_content = |line: &&str| !["", "#", "-"].contains(&line.trim().get(..1).unwrap_or_default());
     let Some(first) = text.lines().find(is_content) else { return false };
     let (indent, first) = first.split_at(first.len() - first.trim_start().len());
@@ -106,6 +123,14 @@ pub(super) fn kind_of(text: &str, path: &str) -> Option<Kind> {
     let is_terraform =
         |line: &str| line.starts_with("resource ") && TERRAFORM_BLOCKS.iter().any(|it| line.contains(it));
     let folder = |path| if folder_of(path).is_empty() { "." } else { word_or(folder_of(path), "FOLDER") };
+    // Lessons and runbooks quote manifests too, but they begin with prose.
+    let is_copy =
+        is_yaml || text.trim_start().starts_with("```y") || text.trim_start().lines().next() == Some(FENCE);
+    let unquoted = if is_copy {
+        text
+    } else {
+        text.split("\n```").next().filter(|it| !it.starts_with(FENCE)).unwrap_or_default()
+    };
     let (what, command) = match () {
         _ if text.starts_with("#!") || name.ends_with(".md") => return None,
         _ if text.lines().any(is_terraform) => return Some(Kind::Unusable(terraform(text))),
@@ -137,7 +162,7 @@ pub(super) fn kind_of(text: &str, path: &str) -> Option<Kind> {
             let chart = path.rfind("templates/").map_or("CHART", |at| folder(&path[..at]));
             ("a Helm chart template", format!("helm template RELEASE {chart}"))
         }
-        _ if is_manifest(text) => return Some(Kind::Kubernetes),
+        _ if is_manifest(&without_decoration(unquoted)) => return Some(Kind::Kubernetes),
         _ if has("apiVersion:") && name.starts_with("chart.") => (
             "the metadata of a Helm chart",
             format!("helm template RELEASE {} --dependency-update", folder(path)),

@@ -1,7 +1,7 @@
 //! Splits a manifest into objects. Each keeps its own text where it can, because the audit shows fixes as diffs of it.
 
 use super::super::brought::Brought;
-use super::super::deployment_files::without_prompt;
+use super::super::deployment_files::without_decoration;
 use super::super::note::Problem;
 use super::super::recognise::read_text;
 use super::foreign::mentions_redis;
@@ -112,7 +112,7 @@ pub(super) fn read(file: &Brought, budget: &mut Budget) -> Result<Vec<Document>,
     }
     let whole = read_text(file)?.0;
     budget.bytes = budget.bytes.checked_sub(whole.len()).ok_or_else(too_large)?;
-    let (text, path) = (without_prompt(&whole), Rc::<str>::from(file.path()));
+    let (text, path) = (&without_decoration(&whole), Rc::<str>::from(file.path()));
     let (parts, accepts_gaps) = (split(text), accepts_gaps(text));
     if parts.len() > 2 * OBJECTS_MAX {
         return Err(too_large());

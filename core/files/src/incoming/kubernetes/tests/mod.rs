@@ -306,3 +306,21 @@ fn operator_resources_have_their_pods_and_a_gap() {
     assert_eq!(world.node_at(1).unwrap().config().hz, 33);
     assert_eq!(crate::login::logins_of(&world, 1).client.password, "Zq9secret");
 }
+
+#[test]
+fn a_manifest_opens_as_it_is_copied_from_a_web_page_or_from_markdown() {
+    let (text, objects) = (manifest(1, ""), |text: &str| read_objects(&manifest_of(&open(text))).unwrap());
+    let blocks = text.replace("---\n", "```\n\nThen:\n\n```yaml\n");
+    for copy in [
+        text.replace(' ', "\u{a0}"),
+        text.replace(": ", ":\u{a0}"),
+        text.replace("  ", "\u{a0} "),
+        format!("```yaml\n{text}```\n").replace('\n', "\r\n"),
+        format!("{text}```sh\nkubectl apply -f .\n```\n"),
+        blocks.replace("```yaml", "```bash"),
+        format!("Save this:\n\n```\n{blocks}```\n\n```sh\nkubectl apply -f: a: b\n```\n"),
+    ] {
+        assert_eq!(objects(&copy), objects(&text), "{copy}");
+    }
+    assert!(manifest_of(&open(&text.replace("hz 33", "hz\u{a0}33"))).contains("hz\u{a0}33"));
+}
