@@ -516,3 +516,58 @@ fn a_recorded_command_that_is_not_simulated_replays() {
     assert!(world.shell_gap().is_some());
     replays(&world);
 }
+
+fn budget(name: &str, unavailable: u32) -> String {
+    format!(
+        "kind: PodDisruptionBudget\nmetadata: {{name: {name}}}\nspec: {{maxUnavailable: {unavailable}, selector: {{matchLabels: {{app: redis}}}}}}\n---\nkind: Service"
+    )
+}
+
+const DRAIN: &str = "kubectl drain node-1 --ignore-daemonsets --delete-emptydir-data --timeout=60s\n";
+
+#[test]
+fn a_drain_fails_at_once_for_a_pod_with_two_budgets() {
+    let edits = [("kind: Service", &*budget("a", 1)), ("kind: Service", &*budget("b", 1))];
+    let world =
+        pods(&edits, &format!("{START}{DRAIN}expect error like \"*more than one PodDisruptionBudget*\"\n"));
+    assert!(world.now_us() < 30 * SECOND);
+}
+
+#[test]
+fn an_unready_pod_is_evicted_only_while_its_budget_has_a_ready_one() {
+    let sick = |pod| format!("kubectl exec {pod} -- touch /tmp/sick\nrun for 5s\n");
+    for unavailable in [1, 2] {
+        let edits = [("kind: Service", &*budget("a", unavailable))];
+        pods(&edits, &format!("{START}{}{DRAIN}expect reply like \"*drained*\"\n", sick("redis-0")));
+        pods(
+            &edits,
+            &format!(
+                "{START}{}{}{DRAIN}expect error like \"*disruption budget*\"\n",
+                sick("redis-0"),
+                sick("redis-1")
+            ),
+        );
+    }
+}
+
+#[test]
+fn a_stateful_set_replaces_one_pod_at_a_time_despite_max_unavailable() {
+    let fields = "replicas: 2\n  podManagementPolicy: Parallel\n  updateStrategy: {rollingUpdate: {maxUnavailable: 2}}";
+    let slow = "image: redis:7.2\n          lifecycle: {preStop: {exec: {command: [sleep, '10']}}}";
+    let lines = format!(
+        "{START}kubectl rollout restart sts/redis\nrun for 2s\nkubectl get pods | grep -c Terminating\nexpect reply 1\n"
+    );
+    assert!(
+        gaps(&[("replicas: 2", fields), ("image: redis:7.2", slow)], &lines)[0].contains("maxUnavailable")
+    );
+}
+
+#[test]
+fn pods_with_one_host_port_need_separate_machines() {
+    let edits =
+        [("containerPort: 6379", "containerPort: 6379, hostPort: 6379"), ("replicas: 2", "replicas: 4")];
+    assert_eq!(pods(&edits, START).pods()[3].machine.as_deref(), Some("node-4"));
+    let world = plays(&(header(&edits).replacen("kubernetes", "kubernetes machines 3", 1) + "run for 1m\n"));
+    assert_eq!(world.pods()[3].status, "Pending");
+    assert!(world.pod_events().any(|it| it.text.contains("3 node(s) didn't have free ports")));
+}

@@ -167,9 +167,9 @@ impl Trial<'_> {
             pod.name,
             names(&budgets)
         );
-        let proof = vec![format!(
-            "kubectl drain {machine} {DRAIN} --force --timeout=10s\nerror like \"*disruption budget*\""
-        )];
+        let error = if budgets.len() > 1 { "more than one PodDisruptionBudget" } else { "disruption budget" };
+        let proof =
+            vec![format!("kubectl drain {machine} {DRAIN} --force --timeout=10s\nerror like \"*{error}*\"")];
         Some(Symptom { proof, ..Symptom::new(Cause::DrainBlocked, why, self.now_us()) })
     }
 }

@@ -279,3 +279,15 @@ fn a_service_for_all_servers_is_a_flaw_unless_clients_can_find_the_master() {
     let report = plan_of(&with_sentinels(&replicated("")).replace("  clusterIP: None\n", ""));
     assert_eq!(flaws(&report), ["mixed-service"]);
 }
+
+#[test]
+fn overlapping_budgets_block_the_drain() {
+    let budget = |name| {
+        format!(
+            "---\nkind: PodDisruptionBudget\nmetadata: {{name: {name}}}\nspec: {{maxUnavailable: 1, selector: {{matchLabels: {{app: db}}}}}}\n"
+        )
+    };
+    let report = with_fixes(&pods("", &format!("{SINGLE}{}{}", budget("a"), budget("b")), ""));
+    assert!(finding(&report, "drain-blocked").cause.contains("overlap"));
+    replay_scenarios(&report);
+}

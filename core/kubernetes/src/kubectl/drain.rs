@@ -2,7 +2,7 @@
 
 use super::commands::Verb;
 use super::select::{Type, parse_selector};
-use super::{Cx, Outcome, Stop, error, time};
+use super::{Cx, EvictionError, Outcome, Stop, error, time};
 use crate::SECOND_US;
 use crate::manifest::Kind;
 use crate::status::PodStatus;
@@ -52,6 +52,8 @@ pub struct Drain {
     machines: VecDeque<String>,
     /// The pods that remain on the first machine, once its turn has begun.
     evictions: Option<Vec<Eviction>>,
+    /// The errors of its evictions that are not retried.
+    refusals: Vec<String>,
     started_us: u64,
     grace_us: Option<u64>,
     timeout_us: Option<u64>,
@@ -67,6 +69,7 @@ impl Drain {
         Ok(Drain {
             machines: cordon(cx)?,
             evictions: None,
+            refusals: Vec::new(),
             started_us: 0,
             grace_us: grace.map(|seconds| seconds * SECOND_US),
             timeout_us,
@@ -80,7 +83,7 @@ impl Drain {
             let mut errors = if self.evictions.is_none() { self.begin(cx, &machine)? } else { Vec::new() };
             if errors.is_empty() {
                 let Some(late) = self.evict(cx) else { return Ok(false) };
-                errors = late;
+                errors = self.refusals.drain(..).chain(late).collect();
             }
             if errors.is_empty() {
                 cx.streams.print(format!("node/{machine} drained"));
@@ -160,9 +163,16 @@ impl Drain {
                     return true;
                 }
                 cx.streams.print(format!("evicting pod {namespace}/{pod}"));
-                if cx.api.evict_pod(pod, grace_us).is_err() {
-                    cx.streams.warn(evicting(pod) + " (will retry after 5s): Cannot evict pod as it would violate the pod's disruption budget.");
-                    *attempt_us = Some(now_us + RETRY_US);
+                match cx.api.evict_pod(pod, grace_us) {
+                    Ok(()) => {}
+                    Err(EvictionError::BudgetExhausted) => {
+                        cx.streams.warn(evicting(pod) + " (will retry after 5s): Cannot evict pod as it would violate the pod's disruption budget.");
+                        *attempt_us = Some(now_us + RETRY_US);
+                    }
+                    Err(EvictionError::SeveralBudgets) => {
+                        self.refusals.push(evicting(pod) + ": This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.");
+                        return false;
+                    }
                 }
             }
             true

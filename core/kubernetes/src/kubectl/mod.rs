@@ -70,14 +70,23 @@ pub trait Api {
     /// Deletes a pod unless a disruption budget forbids it.
     ///
     /// # Errors
-    /// The name of that budget.
-    fn evict_pod(&mut self, pod: &str, grace_us: Option<u64>) -> Result<(), String>;
+    /// Why the pod stays.
+    fn evict_pod(&mut self, pod: &str, grace_us: Option<u64>) -> Result<(), EvictionError>;
     /// Sets or removes a label of a pod.
     fn label_pod(&mut self, pod: &str, key: &str, value: Option<&str>);
     /// Deletes a claim with its data, as soon as no pod uses it. Until then [`Api::claims`] lists it.
     fn delete_claim(&mut self, claim: &str);
     /// Keeps new pods away from a machine, or allows them again.
     fn cordon(&mut self, machine: &str, is_cordoned: bool);
+}
+
+/// Why the API server does not evict a pod.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EvictionError {
+    /// Its budget allows no disruption now. This is status 429, so kubectl retries.
+    BudgetExhausted,
+    /// Several budgets select it. This is status 500, so kubectl gives up.
+    SeveralBudgets,
 }
 
 /// `kubectl exec`, once its container is known to run.

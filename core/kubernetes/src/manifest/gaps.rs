@@ -1,7 +1,9 @@
 //! What a manifest has, or lacks, that the simulation cannot follow.
 
-use super::fields::{amount, items, kind, name, text};
-use super::{Container, Handler, Manifest, Mount, Role, Source, Template, Value, Workload, schema, tags};
+use super::fields::{amount, items, kind, name, number, text};
+use super::{
+    Container, Handler, Manifest, Mount, Role, Source, Template, Value, Workload, scheduling, schema, tags,
+};
 use crate::image::{Family, Image};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_node::gap::{Gap, GapKind};
@@ -17,16 +19,19 @@ fn ignored_fields(object: &Value) -> impl Iterator<Item = &'static str> {
             .any(|probe| !it[probe]["terminationGracePeriodSeconds"].is_null())
     };
     let is_sidecar = |it: &Value| it["restartPolicy"] == "Always" && !text(&it["image"]).contains("exporter");
-    let affinity = &pod["affinity"]["podAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
+    let at_once = amount(
+        &own["updateStrategy"]["rollingUpdate"]["maxUnavailable"],
+        number(&own["replicas"]).unwrap_or(1),
+        false,
+    );
     let fields = [
+        // It needs the feature gate MaxUnavailableStatefulSet, which is off by default in 1.34.
+        ("rollingUpdate.maxUnavailable", at_once > Some(1)),
         ("hostNetwork", pod["hostNetwork"] == true),
         ("hostAliases", !items(&pod["hostAliases"]).is_empty()),
         ("dnsPolicy", pod["dnsPolicy"] == "Default" || pod["dnsPolicy"] == "None"),
         ("readinessGates", !items(&pod["readinessGates"]).is_empty()),
-        ("podAffinity", !items(affinity).is_empty()),
-        ("nodeName", kind(object) != "Pod" && !text(&pod["nodeName"]).is_empty()),
         ("ordinals.start", own["ordinals"]["start"].as_u64().is_some_and(|start| start > 0)),
-        ("nodeSelector: kubernetes.io/hostname", !pod["nodeSelector"]["kubernetes.io/hostname"].is_null()),
         ("paused", own["paused"] == true),
         ("initContainers[].restartPolicy", items(&pod["initContainers"]).iter().any(is_sidecar)),
         ("lifecycle.stopSignal", containers().any(|it| !it["lifecycle"]["stopSignal"].is_null())),
@@ -36,7 +41,11 @@ fn ignored_fields(object: &Value) -> impl Iterator<Item = &'static str> {
             text(&object["metadata"]["annotations"]["helm.sh/hook"]).contains("pre-install"),
         ),
     ];
-    fields.into_iter().filter(|field| field.1).map(|field| field.0)
+    fields
+        .into_iter()
+        .filter(|field| field.1)
+        .map(|field| field.0)
+        .chain(scheduling::ignored_fields(object, pod))
 }
 
 /// Returns what would keep the containers of a workload from starting, besides its [`schema::errors`].
@@ -129,6 +138,9 @@ impl Manifest {
             && amount(&strategy["rollingUpdate"]["maxSurge"], 1, true) != Some(0);
         if surges && template.volumes.iter().any(|it| matches!(it.source, Source::Claim(_))) {
             gaps.push(Gap::omitted(format!("In a rollout, the {what} starts its new pod while the old one has the claim. That is not simulated. Use `strategy: {{type: Recreate}}`.")));
+        }
+        if surges && !template.host_ports.is_empty() {
+            gaps.push(Gap::omitted(format!("In a rollout, the {what} starts its new pod while the old one has the `hostPort`. That is not simulated. Use `strategy: {{type: Recreate}}`.")));
         }
         for container in template.init_containers.iter().chain(&template.containers) {
             let whose = format!("The container `{}` of the {what}", container.name);

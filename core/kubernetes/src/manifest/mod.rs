@@ -6,6 +6,7 @@ pub mod fields;
 mod gaps;
 mod mounts;
 mod roles;
+mod scheduling;
 pub mod schema;
 mod selector;
 mod tags;
@@ -221,12 +222,12 @@ impl Workload {
         };
         let strategy = &spec[if own_kind == Kind::StatefulSet { "updateStrategy" } else { "strategy" }];
         let rolling = &strategy["rollingUpdate"];
-        let by_default = if own_kind == Kind::Deployment { replicas / 4 } else { 1 };
+        let unavailable = amount(&rolling["maxUnavailable"], replicas, false).unwrap_or(replicas / 4);
         let update = match (kind(object), strategy["type"].as_str()) {
             ("Deployment", Some("Recreate")) => Update::Recreate,
             ("Deployment" | "StatefulSet", None | Some("RollingUpdate")) => Update::Rolling {
                 partition: number(&rolling["partition"]).unwrap_or(0),
-                unavailable: amount(&rolling["maxUnavailable"], replicas, false).unwrap_or(by_default).max(1),
+                unavailable: if own_kind == Kind::Deployment { unavailable.max(1) } else { 1 },
             },
             _ => Update::OnDelete,
         };

@@ -5,6 +5,7 @@ use super::{Labels, Selector};
 use crate::SECOND_US;
 use serde_json::Value;
 use sha1::{Digest, Sha1};
+use vitrine_collections::OrdSet;
 
 /// The letters of generated names. Kubernetes leaves out vowels, so that they form no words.
 const NAME_LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
@@ -34,6 +35,8 @@ pub struct Template {
     pub grace_us: u64,
     /// The pods that it must not share a machine with.
     pub avoids: Vec<Selector>,
+    /// The ports that it takes on its machine, with their protocols.
+    pub host_ports: OrdSet<String>,
     /// `restartPolicy`.
     pub restart_policy: String,
     /// `hostname`, unless it is empty.
@@ -308,11 +311,17 @@ impl Template {
                 .filter(|selector| selector.is_object())
                 .map(Selector::of)
                 .collect(),
+            host_ports: super::scheduling::host_ports(spec),
             restart_policy: spec["restartPolicy"].as_str().unwrap_or("Always").to_owned(),
             hostname: text(&spec["hostname"]),
             subdomain: text(&spec["subdomain"]),
             has_service_links: spec["enableServiceLinks"] != false,
         }
+    }
+
+    /// Returns true if pods of both templates need the same port of their machine.
+    pub fn shares_host_port(&self, other: &Template) -> bool {
+        self.host_ports.iter().any(|port| other.host_ports.contains(port))
     }
 
     /// The volume with this name.

@@ -1,7 +1,7 @@
 //! A cluster in which a deleted pod is replaced after its grace period, and nothing else happens.
 
 use crate::SECOND_US;
-use crate::kubectl::{Api, Kubectl, Next};
+use crate::kubectl::{Api, EvictionError, Kubectl, Next};
 use crate::manifest::{Kind, Manifest};
 use crate::status::{ContainerStatus, MachineStatus, PodEvent, PodStatus, ServiceStatus, WorkloadStatus};
 
@@ -163,8 +163,11 @@ impl Api for Mock {
         self.pods.iter_mut().filter(|pod| pod.name == name).for_each(|pod| pod.is_terminating = true);
         self.deletions.push((self.now_us + grace_us.unwrap_or(7 * SECOND_US), name.into()));
     }
-    fn evict_pod(&mut self, pod: &str, grace_us: Option<u64>) -> Result<(), String> {
-        self.deletions.is_empty().then(|| self.delete_pod(pod, grace_us)).ok_or("redis".into())
+    fn evict_pod(&mut self, pod: &str, grace_us: Option<u64>) -> Result<(), EvictionError> {
+        self.deletions
+            .is_empty()
+            .then(|| self.delete_pod(pod, grace_us))
+            .ok_or(EvictionError::BudgetExhausted)
     }
     fn label_pod(&mut self, name: &str, key: &str, value: Option<&str>) {
         let labels = &mut self.pods.iter_mut().find(|pod| pod.name == name).unwrap().labels;

@@ -153,3 +153,46 @@ fn only_a_missing_config_map_or_an_unknown_image_means_guessed_settings() {
         assert!(matches!(&gaps[..], [gap] if gap.kind == kind), "{container}: {gaps:?}");
     }
 }
+
+#[test]
+fn scheduling_fields_that_are_not_simulated_are_gaps() {
+    let apart =
+        |term: &str| format!("affinity: {{podAntiAffinity: {{REQUIRED: [{{topologyKey: {term}}}]}}}}");
+    let of = |fields: &str| {
+        let fields = fields.replace("REQUIRED", "requiredDuringSchedulingIgnoredDuringExecution");
+        gaps(objects("pod", &fields.replace("PREFERRED", "preferredDuringSchedulingIgnoredDuringExecution")))
+    };
+    for (fields, named) in [
+        ("nodeSelector: {pool: redis}", "nodeSelector"),
+        ("affinity: {nodeAffinity: {REQUIRED: {nodeSelectorTerms: []}}}", "nodeAffinity"),
+        ("affinity: {podAffinity: {PREFERRED: [{weight: 1}]}}", "podAffinity"),
+        (&apart("topology.kubernetes.io/zone"), "topologyKey"),
+        (&apart("kubernetes.io/hostname, namespaces: [other]"), "namespaces"),
+        (&apart("kubernetes.io/hostname, matchLabelKeys: [pod-template-hash]"), "matchLabelKeys"),
+        ("topologySpreadConstraints: [{whenUnsatisfiable: DoNotSchedule}]", "topologySpreadConstraints"),
+        ("tolerations: [{operator: Exists}]", "tolerations"),
+        ("schedulingGates: [{name: later}]", "schedulingGates"),
+        ("schedulerName: volcano", "schedulerName"),
+    ] {
+        assert!(of(fields).contains(&format!("{named}`, which is not simulated")), "{fields}");
+    }
+    for fields in [
+        "nodeSelector: {kubernetes.io/os: linux}",
+        "affinity: {podAffinity: null, nodeAffinity: {}, podAntiAffinity: {PREFERRED: [{weight: 1}]}}",
+        &apart("kubernetes.io/hostname, namespaces: [default]"),
+        "topologySpreadConstraints: [{whenUnsatisfiable: ScheduleAnyway}]",
+        "tolerations: [{key: dedicated, value: redis}, {operator: Exists, effect: NoExecute}]",
+        "schedulerName: default-scheduler",
+    ] {
+        assert_eq!(of(fields), "");
+    }
+}
+
+#[test]
+fn a_deployment_that_surges_with_a_host_port_is_a_gap() {
+    let mut all = objects("container", "ports: [{containerPort: 6379, hostPort: 6379}]");
+    all[0]["kind"] = "Deployment".into();
+    assert!(gaps(all.clone()).contains("`hostPort`"));
+    all[0]["spec"]["strategy"] = json!({"type": "Recreate"});
+    assert_eq!(gaps(all), "");
+}

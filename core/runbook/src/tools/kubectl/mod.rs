@@ -81,7 +81,8 @@ fn lists_other_types(args: &[String], gap: Option<&Gap>) -> bool {
 
 /// Returns the remedy for an error of kubectl.
 fn advice_on(errors: &str) -> &str {
-    const ADVICE: [(&str, &str); 5] = [
+    const ADVICE: [(&str, &str); 6] = [
+        ("more than one PodDisruptionBudget", "Let only one disruption budget select the pod."),
         ("namespaces \"", "Use the namespace of the manifest."),
         (
             "(NotFound)",

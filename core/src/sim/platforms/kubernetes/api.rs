@@ -7,7 +7,7 @@ use crate::sim::model::ids::NodeId;
 use crate::sim::processes::faults::partition::groups;
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
-use vitrine_kubernetes::kubectl::Api;
+use vitrine_kubernetes::kubectl::{Api, EvictionError};
 use vitrine_kubernetes::manifest::Workload;
 use vitrine_kubernetes::status::ServiceStatus;
 
@@ -102,10 +102,9 @@ impl Api for Server<'_, '_> {
         }
     }
 
-    fn evict_pod(&mut self, pod: &str, grace_us: Option<u64>) -> Result<(), String> {
-        let budget =
-            self.0.cluster().slot_of_pod(pod).and_then(|slot| self.0.cluster().blocking_budget(slot));
-        budget.map_or(Ok(()), Err)?;
+    fn evict_pod(&mut self, pod: &str, grace_us: Option<u64>) -> Result<(), EvictionError> {
+        let cluster = self.0.cluster();
+        cluster.slot_of_pod(pod).and_then(|slot| cluster.eviction_error(slot)).map_or(Ok(()), Err)?;
         self.delete_pod(pod, grace_us);
         Ok(())
     }

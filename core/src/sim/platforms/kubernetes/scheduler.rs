@@ -5,6 +5,7 @@ use super::setup::pod_address;
 use super::{Cluster, Kubernetes};
 use crate::sim::model::deployment::Addresses;
 use crate::sim::model::observation::UNSCHEDULABLE;
+use vitrine_kubernetes::kubectl::EvictionError;
 
 /// One in this many recreated pods gets a free address of another pod, unless the scenario says otherwise.
 const REUSE_ODDS: u64 = 4;
@@ -43,10 +44,17 @@ impl Cluster {
             let siblings = on(machine).filter(|it| cluster.slots[it.0].workload == own.workload).count();
             (siblings, on(machine).count(), Some(machine) != own.machine)
         };
-        open.clone().filter(|&machine| !conflicts(machine)).min_by_key(load).ok_or_else(|| {
+        let with_ports = open
+            .clone()
+            .filter(|&machine| !on(machine).any(|it| pod.template.shares_host_port(&it.1.template)));
+        with_ports.clone().filter(|&machine| !conflicts(machine)).min_by_key(load).ok_or_else(|| {
             let reasons = [
                 (machines.len() - open.clone().count(), "were unschedulable"),
-                (open.count(), "didn't match pod anti-affinity rules"),
+                (
+                    open.count() - with_ports.clone().count(),
+                    "didn't have free ports for the requested pod ports",
+                ),
+                (with_ports.count(), "didn't match pod anti-affinity rules"),
             ];
             let reasons =
                 reasons.iter().filter(|it| it.0 > 0).map(|(count, why)| format!("{count} node(s) {why}"));
@@ -54,8 +62,8 @@ impl Cluster {
         })
     }
 
-    /// Returns the disruption budget that forbids the eviction of a pod now.
-    pub(super) fn blocking_budget(&self, slot: usize) -> Option<String> {
+    /// Returns what forbids the eviction of a pod now, by the rules of Kubernetes' pkg/registry/core/pod/storage/eviction.go.
+    pub(super) fn eviction_error(&self, slot: usize) -> Option<EvictionError> {
         let (cluster, pod) = (self, self.pod(slot)?);
         if pod.is_terminating() || pod.stage != Stage::Running {
             return None;
@@ -63,17 +71,18 @@ impl Cluster {
         let mut budgets =
             cluster.manifest.budgets.iter().filter(|budget| budget.selector.matches(&pod.labels));
         let first = budgets.next()?;
+        if budgets.next().is_some() {
+            return Some(EvictionError::SeveralBudgets);
+        }
         let selected = || cluster.pods().filter(|it| first.selector.matches(&it.1.labels));
         let ready = selected().filter(|it| it.1.is_ready() && !it.1.is_terminating()).count() as u32;
         let owns = |name: &str| selected().any(|it| cluster.slots[it.0].workload == name);
         let expected =
             cluster.manifest.workloads.iter().filter(|it| owns(&it.name)).map(|it| it.replicas).sum();
-        let is_allowed = match pod.is_ready() {
-            true => ready > first.needed(expected),
-            false => first.always_evicts_unready || ready >= first.needed(expected),
-        };
-        // The API server refuses to evict a pod that has several budgets.
-        (!is_allowed || budgets.next().is_some()).then(|| first.name.clone())
+        let needed = first.needed(expected);
+        let costs_nothing =
+            !pod.is_ready() && (first.always_evicts_unready || (ready >= needed && needed > 0));
+        (!costs_nothing && ready <= needed).then_some(EvictionError::BudgetExhausted)
     }
 }
 

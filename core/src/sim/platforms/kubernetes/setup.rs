@@ -146,7 +146,15 @@ impl Kubernetes<'_> {
             .workloads
             .iter()
             .filter(|it| it.template.avoids.iter().any(|own| own.matches(&it.template.labels)));
-        let needed = apart.map(|workload| workload.replicas as usize + 1).max().unwrap_or(0).max(3);
+        let on_same_port = manifest.workloads.iter().filter(|it| it.replicas > 0).map(|own| {
+            manifest
+                .workloads
+                .iter()
+                .filter(|it| it.template.shares_host_port(&own.template))
+                .map(|it| it.replicas)
+                .sum()
+        });
+        let needed = apart.map(|it| it.replicas).chain(on_same_port).fold(2, u32::max) as usize + 1;
         self.runtime.pods_mut().cluster = Some(Box::new(Cluster {
             manifest: manifest.clone(),
             text: Some(text),
