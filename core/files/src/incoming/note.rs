@@ -250,6 +250,8 @@ pub enum Note {
         /// Why, as a clause.
         why: String,
     },
+    /// Docker Compose would not start the project. The simulated servers start anyway.
+    InvalidProject(String),
     /// A line has another value here.
     LineChanged {
         /// What it was.
@@ -319,7 +321,7 @@ impl fmt::Display for Note {
             Note::GuessedEncoding => f.write_str(
                 "The text is not UTF-8 and was read as Windows-1252. If a password has characters such as é, check it, or save the file as UTF-8.",
             ),
-            Note::Say(text) => f.write_str(text),
+            Note::Say(text) | Note::InvalidProject(text) => f.write_str(text),
         }
     }
 }

@@ -200,7 +200,8 @@ impl Servers {
 
     /// Returns why no check of these servers may pass: what is missing, assumed or rejected.
     pub fn gaps(&self) -> Gaps {
-        let rejected = self.notes.iter().filter(|note| matches!(note, Note::Rejected { .. }));
+        let rejected =
+            self.notes.iter().filter(|note| matches!(note, Note::Rejected { .. } | Note::InvalidProject(_)));
         let rejected = rejected.map(|note| Gap::new(GapKind::Rejected, note.to_string()));
         let missing = self.missing.iter().map(ToString::to_string).chain(version::sync_gap(&self.nodes));
         let open =
@@ -210,7 +211,7 @@ impl Servers {
 
     /// Whether a note is also one of the [`Servers::gaps`].
     pub fn is_gap(&self, note: &Note) -> bool {
-        matches!(note, Note::Rejected { .. })
+        matches!(note, Note::Rejected { .. } | Note::InvalidProject(_))
             || matches!(note, Note::Say(text) if self.assumptions.contains(text))
     }
 

@@ -76,7 +76,7 @@ pub(super) fn is_client(program: &str) -> bool {
     ["redis-cli", "valkey-cli", "keydb-cli", "redis-trib.rb"].contains(&program)
 }
 
-/// Cuts a command into words as Compose does. There is no shell: the end of a line is a space, and `;`, `&` or `|` end the command.
+/// Splits words with the quoting of a shell, and expands nothing. The end of a line is a space, and `;`, `&` or `|` end the command.
 pub(super) fn split(line: &str) -> Vec<String> {
     let (mut words, mut word) = (Vec::new(), None::<String>);
     let mut chars = line.chars().peekable();
@@ -107,7 +107,8 @@ pub(super) fn words_of(command: &Yaml) -> Option<Vec<String>> {
     match command {
         Yaml::Null => None,
         Yaml::List(items) => Some(items.iter().map(|item| item.text().to_owned()).collect()),
-        other => Some(split(other.text())),
+        // A line that Compose rejects is a gap, and is read as far as possible.
+        other => super::formats::command_words(other.text()).or_else(|| Some(split(other.text()))),
     }
 }
 
@@ -145,7 +146,7 @@ mod tests {
     use super::*;
 
     fn started(yaml: &str) -> (Vec<Process>, Vec<Create>) {
-        let service = Yaml::parse(yaml).unwrap();
+        let service = super::super::parser::parse(yaml).unwrap().documents.remove(0);
         let words = ["entrypoint", "command"].map(|name| words_of(service.get(name)).unwrap_or_default());
         let mut shell = Shell::new(Default::default(), &|_| Lookup::Nothing);
         shell.entry_point(&words.concat());

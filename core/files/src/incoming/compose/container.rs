@@ -4,6 +4,7 @@ use super::super::note::Note;
 use super::super::words;
 use super::command::{self, Process};
 use super::dockerfile::Dockerfile;
+use super::env_file::EnvFiles;
 use super::image::{self, Image, mentions_redis, sounds_like_server};
 use super::paths::{self, Files};
 use super::project::Project;
@@ -56,12 +57,17 @@ pub(super) fn look_up(mounts: &[(String, Mount)], files: &Files<'_>, path: &str)
     }
 }
 
+/// Returns a command for a message, or only its first name if it may have a secret.
+fn without_secrets(source: &str) -> String {
+    if vitrine_data::secrets::is_sensitive(source) { super::rejection::shown(source) } else { source.into() }
+}
+
 /// Where commands may have done something else than in a real shell. Each text follows "The script of NAME".
 fn doubts_of(shell: &Shell<'_>) -> Vec<String> {
     let doubts = [
         shell.has_guessed.then(|| "tests the result of programs that are not simulated. The first branch that does something is taken".into()),
         shell.has_cut_loop.then(|| format!("has a long loop. Only its first {ROUNDS_MAX} iterations are read")),
-        shell.unclear.as_ref().map(|source| format!("has `{source}`, which is not supported. Check the configuration of its server")),
+        shell.unclear.as_deref().map(without_secrets).map(|source| format!("has `{source}`, which is not supported. Check the configuration of its server")),
         // A file that was not brought is the likely cause, and has its own note.
         shell.partial_conf.as_deref().filter(|_| shell.missing_files.is_empty()).map(|path| {
             let path = if path == "-" { "its configuration" } else { path };
@@ -115,25 +121,28 @@ impl Service {
         let host =
             Some(self.yaml.get("hostname").text()).filter(|name| !name.is_empty()).unwrap_or(&self.name);
         self.variables.insert("HOSTNAME".into(), host.to_owned());
+        // The files see the project's variables first, then `environment` (compose-go, types/project.go).
+        let mut outer =
+            if self.yaml.has("env_file") { project.variables.clone() } else { Default::default() };
+        for (name, value) in
+            self.yaml.get("environment").pairs().into_iter().filter_map(|it| Some((it.0, it.1?)))
+        {
+            outer.values.entry(name.into()).or_insert_with(|| value.into());
+        }
+        let mut env = EnvFiles::new(outer);
         for file in self.yaml.get("env_file").items() {
-            let path = if file.text().is_empty() { file.get("path").text() } else { file.text() };
-            let path = paths::join("", path);
+            let path = paths::join("", file.text_or("path"));
             match files.read(&path) {
-                Some(text) if file.get("format").text() == "raw" => {
-                    let pairs = text
-                        .lines()
-                        .filter(|line| !line.starts_with('#'))
-                        .filter_map(|it| it.split_once('='));
-                    self.variables.extend(pairs.map(|(name, value)| (name.into(), value.into())));
-                }
-                Some(text) => self.variables.extend(project.variables.parse_env(&text)),
+                Some(text) if file.get("format").text() == "raw" => env.read_raw(&text),
+                Some(text) => env.read(&path, &text, &mut self.rejections),
                 None if path == ".env" && !project.variables.values.is_empty() => {
-                    self.variables.extend(project.variables.values.clone());
+                    env.values.extend(project.variables.values.clone());
                 }
                 None if file.get("required").text() == "false" => {}
                 None => self.missing_env.push(path),
             }
         }
+        self.variables.extend(env.values);
         for (name, value) in self.yaml.get("environment").pairs() {
             // A name alone takes its value from the .env file.
             match value.or_else(|| project.variables.get(name)) {
@@ -236,6 +245,7 @@ impl Service {
         let remarks =
             remarks.into_iter().filter(|it| it.0).map(|it| it.1.to_owned()).chain(doubts_of(&shell));
         self.notes.extend(remarks.map(|what| Note::Say(format!("The script of {name} {what}."))));
+        self.runs_script = shell.has_run_script || self.build_context().is_some();
         self.is_start_assumed = is_hidden || shell.has_failed;
         self.is_start_unclear = shell.fuel == 0 || shell.unclear.is_some() || shell.partial_conf.is_some();
         // A script that guesses may be choosing between the two products.

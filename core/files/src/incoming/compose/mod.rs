@@ -12,19 +12,29 @@ mod autoheal;
 mod clusters;
 mod command;
 mod conf_mounts;
+mod consistency;
 mod container;
+mod dependencies;
 mod dockerfile;
+mod env_file;
+mod formats;
 mod health;
 mod hidden_flaws;
 mod image;
+mod loader;
+mod merge;
 mod mounts;
 mod network;
 mod nodes;
+mod parser;
 mod paths;
 mod profiles;
 mod project;
 mod redis_conf;
+mod rejection;
 mod restart;
+mod scalar;
+mod schema;
 mod sentinel;
 mod service;
 mod shell;
@@ -80,7 +90,9 @@ pub(super) fn servers(incoming: &Incoming, used: &mut OrdSet<String>) -> Result<
                     if base.path() != file.path() {
                         // Most such files change other services.
                         let is_same = |(path, other): &(&str, Servers)| {
-                            *path == base.path() && confs(other) == confs(&servers)
+                            *path == base.path()
+                                && confs(other) == confs(&servers)
+                                && other.gaps().rejected() == servers.gaps().rejected()
                         };
                         if offers.iter().any(is_same) {
                             continue;
@@ -122,8 +134,7 @@ pub(super) fn servers(incoming: &Incoming, used: &mut OrdSet<String>) -> Result<
 
 fn offers_of(project: &Project, files: &Files<'_>, incoming: &Incoming) -> Vec<Servers> {
     let services = container::services(project, files);
-    let selections =
-        profiles::selections(&services, project.variables.get("COMPOSE_PROFILES").unwrap_or_default());
+    let selections = profiles::selections(&services, &project.profiles());
     let offers = selections.iter().flat_map(|selection| nodes::offers(selection, project, files, incoming));
     let mut offers: Vec<Servers> = offers.take(OFFERS_MAX).collect();
     offers.iter_mut().for_each(|servers| servers.read = files.used());
@@ -154,16 +165,15 @@ fn is_override_of(file: &Brought, base: &Brought) -> bool {
 
 /// The file that `file` is meant to be laid over with `-f`: it changes a service of that file, and names no image for it.
 fn base_of<'a>(file: &Brought, all: &[&'a Brought]) -> Option<&'a Brought> {
-    let own = project::parse(file).ok().filter(|_| all.len() > 1 && rank(file) == USUAL.len())?;
+    let parse = |file: &Brought| project::documents(file, &mut Default::default()).ok()?.into_iter().next();
+    let own = Some(file).filter(|_| all.len() > 1 && rank(file) == USUAL.len()).and_then(parse)?;
     let is_part =
         |service: &Yaml| ["image", "build", "extends"].iter().all(|key| service.get(key) == &Yaml::Null);
     let parts: Vec<&String> =
         own.get("services").entries().iter().filter(|it| is_part(&it.1)).map(|it| &it.0).collect();
     let has_them = |base: &&Brought| {
         let has = |root: Yaml| parts.iter().any(|name| !is_part(root.get("services").get(name)));
-        !parts.is_empty()
-            && file.path().starts_with(folder_of(base.path()))
-            && project::parse(base).is_ok_and(has)
+        !parts.is_empty() && file.path().starts_with(folder_of(base.path())) && parse(base).is_some_and(has)
     };
     all.iter().copied().filter(|base| base.path() != file.path()).take(8).find(has_them)
 }

@@ -8,7 +8,7 @@ use super::yaml::Yaml;
 const SHORT_OPTIONS: &str =
     "ro rw z Z cached delegated consistent nocopy shared slave private rshared rslave rprivate";
 /// The same for the long syntax.
-const LONG_OPTIONS: &str = "type source src target destination dst read_only consistency bind volume tmpfs";
+const LONG_OPTIONS: &str = "type source target read_only consistency bind volume tmpfs";
 
 fn short_options(short: &str) -> Vec<&str> {
     let (source, target) = split_mount(short);
@@ -21,10 +21,7 @@ fn targets(service: &Service) -> Vec<(String, bool)> {
     let yaml = &service.yaml;
     let volume = |volume: &Yaml| match volume {
         Yaml::Text(short) => (split_mount(short).1, short_options(short).contains(&"ro")),
-        long => (
-            ["target", "destination", "dst"].map(|name| long.get(name).text()).concat(),
-            long.get("read_only").text() == "true",
-        ),
+        long => (long.get("target").text().to_owned(), long.get("read_only").text() == "true"),
     };
     let mut all: Vec<_> = yaml.get("volumes").items().into_iter().map(volume).collect();
     all.extend(yaml.get("tmpfs").names().iter().map(|it| (it.split(':').next().unwrap_or(it).into(), false)));

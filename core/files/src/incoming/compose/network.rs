@@ -3,7 +3,6 @@
 use super::super::sentinels::lines::{self, Means, is_loopback};
 use super::nodes::Node;
 use super::service::Service;
-use super::shell::is_unknown;
 use super::yaml::Yaml;
 
 /// Returns whether a port of Docker's host leads to a port of the container.
@@ -56,8 +55,9 @@ fn announcement(node: &Node<'_>, has_sentinels: bool) -> Option<Announcement> {
         let bus = port(line("cluster-port")).unwrap_or(own.saturating_add(10_000));
         ports.push((port(value("bus-port")).unwrap_or(bus), bus));
     }
-    let is_own =
-        |host: &String| is_unknown(host) || node.aliases.iter().any(|it| it.eq_ignore_ascii_case(host));
+    let is_own = |host: &String| {
+        node.service.is_unknown(host) || node.aliases.iter().any(|it| it.eq_ignore_ascii_case(host))
+    };
     Some(Announcement { host: value("ip").filter(|host| !is_own(host)), ports })
 }
 

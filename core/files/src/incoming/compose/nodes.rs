@@ -12,12 +12,13 @@ use super::super::version::Chosen;
 use super::super::words;
 use super::clusters::{Cluster, clusters};
 use super::command::Process;
+use super::dependencies::{FOLLOWED_MAX, Graph};
 use super::image::Image;
 use super::paths::Files;
 use super::profiles::Selection;
 use super::project::{Project, UNSET};
 use super::service::{Mount, Service, source_of};
-use super::{autoheal, conf_mounts, hidden_flaws, redis_conf, restart, supervision, unmodeled};
+use super::{autoheal, conf_mounts, consistency, hidden_flaws, redis_conf, restart, supervision, unmodeled};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::sim::setup::NODES_MAX;
@@ -48,6 +49,12 @@ pub(super) fn offers(
 ) -> Vec<Servers> {
     let nodes = nodes(&selection.services, files, &incoming.chosen);
     let clusters = clusters(&selection.services, &nodes);
+    let graph = Graph::new(&selection.services);
+    let mut rejections = project.rejections.clone();
+    selection.services.iter().for_each(|service| rejections.extend(&service.rejections));
+    if project.is_complete() {
+        consistency::check(&project.root, &selection.profiles, &mut rejections);
+    }
     let name_of = |cluster: &Cluster| nodes[cluster.members[0]].service.name.as_str();
     let offer = |at: usize| {
         let others = || clusters.iter().enumerate().filter(|it| it.0 != at).map(|it| it.1);
@@ -55,6 +62,7 @@ pub(super) fn offers(
             Servers { from: format!("{}{}", files.from, selection.label), ..Servers::default() };
         servers.missing.clone_from(&project.missing);
         servers.notes.clone_from(&selection.notes);
+        rejections.record(&mut servers);
         if clusters.len() > 1 {
             servers.from += &format!(" (the cluster of {})", name_of(&clusters[at]));
             let names = words::list(&others().map(name_of).collect::<Vec<_>>());
@@ -69,7 +77,7 @@ pub(super) fn offers(
         for (number, node) in nodes.iter().enumerate().filter(|(number, _)| !left_out.contains(number)) {
             let keys = data(node, with_data, incoming).filter(|_| !node.conf.is_sentinel());
             names.insert(number, add(node, keys, files.from, &mut servers));
-            label_dependencies(node.service, &selection.services, &mut servers);
+            label_dependencies(node.service, &graph, &mut servers);
         }
         links(&selection.services, &mut servers);
         if let Some(cluster) = clusters.get(at) {
@@ -160,14 +168,13 @@ fn add(node: &Node<'_>, keys: Option<KeySet>, path: &str, servers: &mut Servers)
 }
 
 /// Records in the last node which servers its service depends on, directly or through other services.
-fn label_dependencies(service: &Service, all: &[&Service], servers: &mut Servers) {
-    let (mut found, mut open) = (OrdMap::new(), vec![service]);
-    while let Some(next) = open.pop() {
-        let names = [next.needs(), next.yaml.get("depends_on").names()].concat();
-        let needed = all.iter().copied().filter(|other| names.contains(&other.name.as_str()));
-        open.extend(needed.filter(|other| found.insert(other.name.as_str(), other.is_server()).is_none()));
-    }
-    let dependencies = found.into_iter().filter(|it| it.1).map(|it| it.0.to_owned()).collect();
+fn label_dependencies(service: &Service, graph: &Graph<'_>, servers: &mut Servers) {
+    let Some(dependencies) = graph.servers_below(&service.name) else {
+        let instead = format!(
+            "A service has more than {FOLLOWED_MAX} direct and indirect dependencies, which are not simulated. Remove some."
+        );
+        return servers.missing.push(Missing { path: String::new(), server: String::new(), instead });
+    };
     if let Some(server) = servers.nodes.last_mut() {
         model::Container { dependencies, ..Default::default() }.write(&mut server.conf);
     }

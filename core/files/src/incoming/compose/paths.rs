@@ -5,6 +5,7 @@ use super::super::conf;
 use super::super::keys::folder_of;
 use super::super::recognise::{Found, read_text};
 use super::super::words;
+use std::borrow::Cow;
 use std::cell::RefCell;
 use vitrine_collections::{OrdMap, OrdSet};
 
@@ -13,8 +14,18 @@ pub(super) fn is_absolute(path: &str) -> bool {
     path.starts_with(['/', '~']) || path.as_bytes().get(1) == Some(&b':')
 }
 
+/// A build context or an included file may be a URL. Its login and query must not reach a message.
+fn without_credentials(path: &str) -> Cow<'_, str> {
+    let Some((scheme, rest)) = path.split_once("://") else { return path.into() };
+    let (start, query) = rest.split_once('?').unwrap_or((rest, ""));
+    // Either the password has a `?`, or the query has an `@`.
+    let shown = if query.contains('@') { "…" } else { start.rsplit('@').next().unwrap_or_default() };
+    format!("{scheme}://{shown}").into()
+}
+
 /// A path that is named in a folder, without `.` and with as few `..` as possible.
 pub(super) fn join(folder: &str, path: &str) -> String {
+    let (folder, path) = (&*without_credentials(folder), &*without_credentials(path));
     let whole =
         if is_absolute(path) || folder.is_empty() { path.to_owned() } else { format!("{folder}/{path}") };
     let mut parts: Vec<&str> = Vec::new();

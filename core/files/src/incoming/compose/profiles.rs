@@ -2,7 +2,9 @@
 
 use super::super::note::Note;
 use super::super::words;
+use super::dependencies;
 use super::service::Service;
+use super::yaml::Yaml;
 use vitrine_collections::OrderBy;
 
 /// One way to start a file.
@@ -11,6 +13,9 @@ pub(super) struct Selection<'a> {
     pub label: String,
     pub services: Vec<&'a Service>,
     pub notes: Vec<Note>,
+    pub profiles: Vec<String>,
+    /// A service of another profile is required. Compose rejects that, and here it starts too.
+    lacks_profile: bool,
 }
 
 impl Selection<'_> {
@@ -22,15 +27,14 @@ impl Selection<'_> {
 
 /// What `docker compose up` starts with the profiles of `COMPOSE_PROFILES`, then each other profile, then all of them. Choices that start the same
 /// servers are listed once.
-pub(super) fn selections<'a>(services: &'a [Service], wanted: &str) -> Vec<Selection<'a>> {
-    let wanted: Vec<&str> = wanted.split(',').map(str::trim).filter(|name| !name.is_empty()).collect();
+pub(super) fn selections<'a>(services: &'a [Service], wanted: &[&str]) -> Vec<Selection<'a>> {
     let mut profiles: Vec<&str> = Vec::new();
     for profile in services.iter().filter(|it| it.is_relevant()).flat_map(Service::profiles) {
         if !profiles.contains(&profile) && profiles.len() < super::OFFERS_MAX {
             profiles.push(profile);
         }
     }
-    let mut all = vec![select(services, &wanted, String::new())];
+    let mut all = vec![select(services, wanted, String::new())];
     if !wanted.is_empty() {
         all.push(select(services, &[], " without a profile".into()));
     }
@@ -38,7 +42,9 @@ pub(super) fn selections<'a>(services: &'a [Service], wanted: &str) -> Vec<Selec
     all.push(select(services, &["*"], " with all profiles".into()));
     let mut distinct: Vec<Selection<'a>> = Vec::new();
     for selection in all {
-        if distinct.iter().all(|other| other.relevant() != selection.relevant()) {
+        if distinct.iter().all(|other| {
+            other.relevant() != selection.relevant() || other.lacks_profile && !selection.lacks_profile
+        }) {
             distinct.push(selection);
         }
     }
@@ -49,25 +55,21 @@ pub(super) fn selections<'a>(services: &'a [Service], wanted: &str) -> Vec<Selec
     distinct
 }
 
-fn select<'a>(all: &'a [Service], wanted: &[&str], label: String) -> Selection<'a> {
-    let is_chosen = |service: &&Service| {
-        let own = service.profiles();
-        own.is_empty() || wanted.contains(&"*") || own.iter().any(|profile| wanted.contains(profile))
-    };
-    let (mut services, mut others): (Vec<&Service>, Vec<&Service>) = all.iter().partition(is_chosen);
-    let (mut notes, mut at) = (Vec::new(), 0);
+/// Returns whether these profiles enable a service.
+pub(super) fn is_active(service: &Yaml, profiles: &[String]) -> bool {
+    let own = service.get("profiles").names();
+    own.is_empty() || profiles.iter().any(|it| it == "*" || own.contains(&it.as_str()))
+}
+
+/// Returns what starts with these profiles.
+pub(super) fn select<'a>(all: &'a [Service], wanted: &[&str], label: String) -> Selection<'a> {
+    let profiles: Vec<String> = wanted.iter().map(|&name| name.into()).collect();
+    let (mut services, mut others): (Vec<&Service>, Vec<&Service>) =
+        all.iter().partition(|it| is_active(&it.yaml, &profiles));
+    let (mut notes, mut at, active) = (Vec::new(), 0, services.len());
     while let Some(&service) = services.get(at) {
-        let needs = service.needs();
-        for other in others.extract_if(.., |other| needs.contains(&other.name.as_str())) {
-            services.push(other);
-            let (name, profile) = (&other.name, other.profiles()[0]);
-            notes.extend(other.is_relevant().then(|| {
-                Note::Say(format!(
-                    "{} depends on {name}, so Docker does not start without the profile {profile}. Here {name} starts too.",
-                    service.name
-                ))
-            }));
-        }
+        let needs = dependencies::of(&service.yaml);
+        services.extend(others.extract_if(.., |other| needs.contains(&(other.name.as_str(), true))));
         at += 1;
     }
     services.order_by_key(|service| service.number);
@@ -86,5 +88,5 @@ fn select<'a>(all: &'a [Service], wanted: &[&str], label: String) -> Selection<'
             words::list(&profiles)
         )));
     }
-    Selection { label, services, notes }
+    Selection { label, lacks_profile: services.len() > active, services, notes, profiles }
 }

@@ -11,7 +11,7 @@ use super::image::{self, Image};
 use super::paths::{self, Files};
 use super::sentinel;
 use super::service::{Service, sounds_like_replica};
-use super::shell::{Lookup, is_unknown};
+use super::shell::Lookup;
 
 /// Where images look for a configuration that no command names.
 const CONF: [&str; 5] = [
@@ -51,8 +51,8 @@ pub(super) fn conf(
             let note = Note::Rejected { place: String::new(), text, why };
             notes.extend(service.missing_env.is_empty().then_some(note));
             lines.push_str(LEFT_OUT);
-        } else if is_unknown(line) && line.contains(')') && !line.trim_start().starts_with('#') {
-            let line = line.trim();
+        } else if service.is_unknown(line) && line.contains(')') && !line.trim_start().starts_with('#') {
+            let line = crate::redact::redacted_line(line);
             notes.push(Note::Say(format!("`{line}` is ignored: shell commands are not supported here.")));
             lines.push_str(LEFT_OUT);
         }

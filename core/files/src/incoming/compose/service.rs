@@ -5,9 +5,12 @@ use super::super::version::Chosen;
 use super::super::words;
 use super::command::{Create, Process};
 use super::image::Image;
+use super::rejection::Rejections;
+use super::shell::is_unknown;
 use super::variables::Variables;
 use super::yaml::Yaml;
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_data::secrets::is_sensitive;
 
 /// An entry under `services` in a docker-compose.yml, and what its container does.
 #[derive(Default)]
@@ -59,6 +62,10 @@ pub(super) struct Service {
     pub unset: OrdSet<String>,
     /// Whether its command looks up the address of a host.
     pub has_looked_up: bool,
+    /// Whether a shell runs when it is built or started.
+    pub runs_script: bool,
+    /// The mistakes in its env_file.
+    pub rejections: Rejections,
     pub notes: Vec<Note>,
 }
 
@@ -105,14 +112,13 @@ impl Service {
         self.yaml.get("profiles").names()
     }
 
-    /// The services without which Docker does not start it.
-    pub fn needs(&self) -> Vec<&str> {
-        let depends = self.yaml.get("depends_on");
-        let mut names = depends.names();
-        names.retain(|name| depends.get(name).get("required").text() != "false");
-        names.extend(self.yaml.get("links").names().iter().filter_map(|link| link.split(':').next()));
-        names.extend(self.yaml.get("network_mode").text().strip_prefix("service:"));
-        names
+    /// Whether a setting has the output of a command that is not simulated. Only a script expands `$(…)`, and not
+    /// inside the value of a variable that it passes as a password.
+    pub fn is_unknown(&self, text: &str) -> bool {
+        let literals = self.variables.values().filter(|value| is_unknown(value) && is_sensitive(text));
+        self.runs_script
+            && is_unknown(text)
+            && is_unknown(&literals.fold(text.to_owned(), |text, it| text.replace(it, "")))
     }
 
     /// The machine whose address it has, if it has none of its own.
@@ -157,20 +163,11 @@ impl Service {
         for volume in self.yaml.get("volumes").items() {
             let (source, target) = match volume {
                 Yaml::Text(short) => split_mount(short),
-                long => {
-                    let source =
-                        [long.get("source"), long.get("src")].into_iter().find(|s| !s.text().is_empty());
-                    let target = ["target", "destination", "dst"]
-                        .into_iter()
-                        .find(|name| !long.get(name).text().is_empty());
-                    (
-                        source.map_or("", Yaml::text).to_owned(),
-                        target.map_or("", |name| long.get(name).text()).to_owned(),
-                    )
-                }
+                long => (long.get("source").text().to_owned(), long.get("target").text().to_owned()),
             };
-            let is_path =
-                source.contains('/') || source.starts_with(['.', '~']) || volume.get("type").text() == "bind";
+            let is_path = source.contains(['/', '\\'])
+                || source.starts_with(['.', '~'])
+                || volume.get("type").text() == "bind";
             let mount = if is_path { Mount::Path(source) } else { Mount::Volume(source) };
             mounts.push((target, mount));
         }
@@ -219,14 +216,10 @@ impl Service {
 
 /// `./redis.conf:/etc/redis.conf:ro`, also with a drive before the first path (`C:\data:/data`).
 pub(super) fn split_mount(short: &str) -> (String, String) {
-    let drive = short.len() > 2 && short.as_bytes()[1] == b':' && short.as_bytes()[0].is_ascii_alphabetic();
-    let from = if drive { 2 } else { 0 };
-    match short[from..].split_once(':') {
-        Some((source, rest)) => {
-            (format!("{}{source}", &short[..from]), rest.split(':').next().unwrap_or_default().to_owned())
-        }
+    match super::formats::mount_parts(short)[..] {
+        [source, target, ..] => (source.into(), target.into()),
         // A volume without a name.
-        None => (String::new(), short.to_owned()),
+        _ => (String::new(), short.into()),
     }
 }
 

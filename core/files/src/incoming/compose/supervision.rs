@@ -5,18 +5,17 @@ use super::super::note::Note;
 use super::super::servers::Servers;
 use super::super::words;
 use super::autoheal::Autoheal;
+use super::formats::{bytes, duration};
 use super::health::Ping;
+use super::merge::merge;
 use super::nodes::Node;
 use super::paths::Files;
 use super::service::Service;
 use super::yaml::Yaml;
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_core::sim::machine::{BYTES_MAX, HealthCheck, RestartPolicy, Supervisor};
-use vitrine_core::sim::scenario::split_unit;
+use vitrine_core::sim::machine::{HealthCheck, RestartPolicy, Supervisor};
 use vitrine_core::sim::stored;
 
-/// The longest time that a supervisor can have: a day, in microseconds.
-const TIME_US_MAX: u64 = 86_400_000_000;
 /// Docker refuses a lower memory limit, in bytes.
 const LIMIT_MIN: u64 = 6 << 20;
 /// The kernel parameters that a container has for itself. Docker refuses to set any other.
@@ -43,33 +42,6 @@ const SWAP: &str = "swap is not simulated, so a server is killed at its memory l
 const NO_OOM_KILL: &str = "`oom_kill_disable` has no effect, as with cgroup v2.";
 const CPUS: &str = "a limit below one CPU is not simulated, so real saves, loads and syncs take longer.";
 const SWARM: &str = "the `delay` and `window` of `restart_policy` have no effect, as with `docker compose`.";
-
-/// Splits text such as `1.5gb` after its number. Unlike a scenario, Docker accepts `.5` and rounds.
-fn number(text: &str) -> Option<(f64, &str)> {
-    let (digits, rest) = split_unit(text);
-    Some((digits.parse().ok()?, rest))
-}
-
-/// Parses a duration such as `1m30s`, and returns microseconds.
-fn duration(mut text: &str) -> Option<u64> {
-    let units = [("ns", 1e-3), ("us", 1.0), ("ms", 1e3), ("s", 1e6), ("m", 6e7), ("h", 3.6e9)];
-    let mut us = 0.0;
-    while !matches!(text, "" | "0") {
-        let (count, rest) = number(text)?;
-        let (unit, scale) = units.into_iter().find(|it| rest.starts_with(it.0))?;
-        (us, text) = (us + count * scale, &rest[unit.len()..]);
-    }
-    Some((us as u64).min(TIME_US_MAX))
-}
-
-/// Parses an amount of memory such as `512m`. Docker's units are powers of 1,024.
-fn bytes(text: &str) -> Option<u64> {
-    let (count, unit) = number(text)?;
-    let unit = unit.trim_start().to_ascii_lowercase();
-    let unit = unit.strip_suffix("ib").or(unit.strip_suffix('b')).unwrap_or(&unit);
-    let power = ["", "k", "m", "g", "t"].iter().position(|it| *it == unit)?;
-    Some(((count * (1u64 << (10 * power)) as f64) as u64).min(BYTES_MAX))
-}
 
 /// Returns the options and the command of a Dockerfile's `HEALTHCHECK` in the form of a Compose file.
 pub(super) fn healthcheck_of(mut rest: &str) -> Yaml {
@@ -107,7 +79,7 @@ impl Reader<'_> {
     fn restart_policy(&mut self) -> Option<(RestartPolicy, Option<u32>)> {
         let yaml = &self.service.yaml;
         let policy = |text: &str| match text.split_once(':').unwrap_or((text, "0")) {
-            ("no" | "none" | "false", _) => Some((RestartPolicy::No, None)),
+            ("no" | "none", _) => Some((RestartPolicy::No, None)),
             ("always" | "unless-stopped" | "any", _) => Some((RestartPolicy::Always, None)),
             ("on-failure", attempts) => Some((RestartPolicy::OnFailure, Some(attempts.parse().ok()?))),
             _ => None,
@@ -128,7 +100,11 @@ impl Reader<'_> {
     }
 
     fn health_check(&mut self, node: &Node<'_>, files: &Files<'_>) -> Option<HealthCheck> {
-        let map = self.service.built_healthcheck.clone().with(self.service.yaml.get("healthcheck"));
+        let map = merge(
+            self.service.built_healthcheck.clone(),
+            self.service.yaml.get("healthcheck").clone(),
+            "healthcheck",
+        );
         let test = map.get("test").names().join(" ");
         if matches!(test.trim(), "" | "NONE") || map.get("disable").text() == "true" {
             return None;

@@ -20,7 +20,7 @@ const MODELED: &str = "image build command entrypoint environment env_file exten
 /// Service keys that do not change how a server fails and recovers. The audit says that it does not try slow hosts.
 const HARMLESS: &str = "annotations attach cap_add cgroup cgroup_parent cpu_count cpu_percent cpu_period \
     cpu_quota cpu_shares cpus cpuset develop dns dns_opt dns_search domainname expose external_links group_add \
-    init ipc isolation label_file labels log_driver log_opt logging mac_address mem_reservation mem_swappiness \
+    init ipc isolation label_file labels logging mac_address mem_reservation mem_swappiness \
     oom_score_adj pid platform privileged pull_policy pull_refresh_after security_opt shm_size stdin_open tty uts";
 /// The variables of Bitnami's images that are modeled or harmless, without their prefix.
 const VARIABLES: &str = "PASSWORD PASSWORD_FILE PORT PORT_NUMBER AOF_ENABLED ACLFILE DISABLE_COMMANDS \

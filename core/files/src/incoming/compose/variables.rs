@@ -1,9 +1,11 @@
-//! `${NAME}` in a docker-compose.yml, and the files that say what it is.
+//! `${NAME}` in a docker-compose.yml. Source: compose-go, template/template.go.
 
+use super::rejection::{Rejections, SET_VARIABLE};
+use super::yaml::Yaml;
 use vitrine_collections::{OrdMap, OrdSet};
 
 /// How deep a default may hold further variables.
-const DEPTH_MAX: u32 = 8;
+const DEPTH_MAX: u32 = 32;
 /// How long a text may get through its variables, in bytes.
 const LEN_MAX: usize = 1 << 20;
 /// How many bytes variables may put into one file.
@@ -16,32 +18,15 @@ pub(super) struct Variables {
     /// Those that were used and are not set.
     pub unset: OrdSet<String>,
     /// Those of them without which Docker does not start: `${NAME:?error}`.
-    pub required: OrdSet<String>,
+    required: OrdSet<String>,
+    /// The default of `COMPOSE_PROJECT_NAME`.
+    pub project_name: String,
+    /// The values are those of a sample file, so the real ones may differ.
+    pub is_sample: bool,
+    /// A text was left unfinished.
+    pub is_over_limit: bool,
+    has_syntax_error: bool,
     added_len: usize,
-}
-
-/// Takes a value from the lines of an .env file. Gives it without quotes, and whether variables in it count.
-fn take_value(rest: &mut &str) -> (String, bool) {
-    let text = rest.trim_start_matches([' ', '\t']);
-    let Some(quote) = text.chars().next().filter(|c| "\"'".contains(*c)) else {
-        let (line, after) = rest.split_once('\n').unwrap_or((rest, ""));
-        *rest = after;
-        return (line.split(" #").next().unwrap_or_default().trim().to_owned(), true);
-    };
-    let (mut value, mut chars) = (String::new(), text[1..].chars());
-    while let Some(c) = chars.next().filter(|c| *c != quote) {
-        match (c, if c == '\\' { chars.next() } else { None }) {
-            (_, None) => value.push(c),
-            (_, Some(next)) if next == quote => value.push(next),
-            (_, Some('n')) if quote == '"' => value.push('\n'),
-            (_, Some('t')) if quote == '"' => value.push('\t'),
-            (_, Some('\\')) if quote == '"' => value.push('\\'),
-            (_, Some('$')) if quote == '"' => value.push_str("$$"),
-            (_, Some(next)) => value.extend([c, next]),
-        }
-    }
-    *rest = chars.as_str().split_once('\n').map_or("", |(_, after)| after);
-    (value, quote == '"')
 }
 
 impl Variables {
@@ -50,30 +35,46 @@ impl Variables {
         Variables { values: values.into_iter().collect(), ..Variables::default() }
     }
 
-    /// The lines of an .env file: `NAME=value`, with quotes and comments. A value may use these variables, and those above it.
-    pub fn parse_env(&self, text: &str) -> Vec<(String, String)> {
-        let (mut known, mut pairs, mut rest) = (Variables::new(self.values.clone()), Vec::new(), text);
-        while !rest.is_empty() {
-            let (line, after) = rest.split_once('\n').unwrap_or((rest, ""));
-            let Some(at) = line.find(['=', ':']).filter(|_| !line.trim_start().starts_with('#')) else {
-                rest = after;
-                continue;
-            };
-            let name = line[..at].trim().trim_start_matches("export ").trim().to_owned();
-            rest = &rest[at + 1..];
-            let (value, has_variables) = take_value(&mut rest);
-            let value = if has_variables { known.fill(&value) } else { value };
-            if !self.values.contains_key(&name) {
-                known.values.insert(name.clone(), value.clone());
+    /// Fills all texts of a value. Returns the variables that it uses and that are not set.
+    pub fn interpolate(
+        &mut self,
+        value: &mut Yaml,
+        place: &str,
+        rejections: &mut Rejections,
+    ) -> OrdSet<String> {
+        let mut unset = OrdSet::new();
+        value.change_texts(&mut |text| {
+            self.unset.clear();
+            let filled = self.fill(text);
+            if !self.unset.is_empty() || self.is_sample && filled != text {
+                let name = self.unset.first().map_or("its variable", String::as_str);
+                // Several variables may lead to the same text.
+                let known = rejections.guessed.entry(filled.clone()).or_insert_with(|| name.into());
+                if known != name {
+                    *known = "its variable".into();
+                }
             }
-            pairs.push((name, value));
+            unset.extend(self.unset.iter().cloned());
+            filled
+        });
+        self.report(place, rejections);
+        unset
+    }
+
+    /// Reports the errors since the last call.
+    pub fn report(&mut self, place: &str, rejections: &mut Rejections) {
+        if std::mem::take(&mut self.has_syntax_error) {
+            rejections.add(place, "a `${` starts no valid variable. Write `${NAME}` or `${NAME:-default}`, or `$$` for a literal `$`");
         }
-        pairs
+        for name in std::mem::take(&mut self.required) {
+            rejections.add_conditional(place, &format!("it needs a value for {name}. {SET_VARIABLE}"));
+        }
     }
 
     /// The value of a variable.
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.values.get(name).map(String::as_str)
+        let project = Some(&self.project_name).filter(|it| name == "COMPOSE_PROJECT_NAME" && !it.is_empty());
+        self.values.get(name).or(project).map(String::as_str)
     }
 
     /// Puts the values in: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`, `${NAME:+other}`, `${NAME:?error}`, and `$$` for one `$`.
@@ -84,7 +85,8 @@ impl Variables {
     fn fill_in(&mut self, text: &str, depth: u32) -> String {
         let (mut out, mut rest) = (String::with_capacity(text.len()), text);
         while let Some((before, after)) = rest.split_once('$') {
-            if out.len() > LEN_MAX || self.added_len > ADDED_LEN_MAX {
+            if out.len() > LEN_MAX || self.added_len > ADDED_LEN_MAX || depth > DEPTH_MAX {
+                self.is_over_limit = true;
                 break;
             }
             out.push_str(before);
@@ -92,10 +94,9 @@ impl Variables {
                 out.push('$');
                 rest = after;
             } else if let Some(after) = after.strip_prefix('{') {
-                let Some(end) = closing(after).filter(|_| depth < DEPTH_MAX) else {
-                    out.push_str("${");
-                    rest = after;
-                    continue;
+                let Some(end) = closing(after) else {
+                    self.has_syntax_error = true;
+                    return out + "${" + after;
                 };
                 out.push_str(&self.expression(&after[..end], depth));
                 rest = &after[end + 1..];
@@ -113,7 +114,10 @@ impl Variables {
 
     fn expression(&mut self, inside: &str, depth: u32) -> String {
         let (name, operation) = inside.split_at(name_len(inside));
-        let set = self.values.get(name).cloned();
+        self.has_syntax_error |= !name.starts_with(|c: char| !c.is_ascii_digit())
+            || !(operation.is_empty()
+                || operation.strip_prefix(':').unwrap_or(operation).starts_with(['-', '+', '?']));
+        let set = self.get(name).map(str::to_owned);
         let full = set.clone().filter(|value| !value.is_empty());
         self.added_len += set.as_ref().map_or(0, String::len);
         if operation.starts_with(":?") && full.is_none() || operation.starts_with('?') && set.is_none() {
@@ -132,7 +136,7 @@ impl Variables {
     }
 
     fn value(&mut self, name: &str, value: Option<String>) -> String {
-        match (value.or_else(|| self.values.get(name).cloned()), name) {
+        match (value.or_else(|| self.get(name).map(str::to_owned)), name) {
             (Some(value), _) => {
                 self.added_len += value.len();
                 value
@@ -151,23 +155,32 @@ fn name_len(text: &str) -> usize {
     text.bytes().take_while(|b| b.is_ascii_alphanumeric() || *b == b'_').count()
 }
 
-/// Where the brace closes that is open at the beginning.
+/// Where the brace closes that is open at the beginning. If the line's braces are unbalanced, its last one counts.
 fn closing(text: &str) -> Option<usize> {
-    let mut open = 1;
-    text.bytes().position(|b| {
-        open += i32::from(b == b'{') - i32::from(b == b'}');
-        open == 0
-    })
+    let (mut open, mut last) = (1, None);
+    for (at, byte) in text.bytes().enumerate().take_while(|it| it.1 != b'\n') {
+        open += i32::from(byte == b'{') - i32::from(byte == b'}');
+        last = (byte == b'}').then_some(at).or(last);
+        if open == 0 {
+            break;
+        }
+    }
+    last
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn parse_env(text: &str) -> OrdMap<String, String> {
+        let mut env = super::super::env_file::EnvFiles::new(Variables::default());
+        env.read(".env", text, &mut Rejections::default());
+        env.values
+    }
+
     #[test]
     fn variables_have_defaults_and_files() {
-        let env =
-            Variables::default().parse_env("# comment\nexport PORT=7000 # why\nEMPTY=\nPASSWORD='a b#c'\n");
+        let env = parse_env("# comment\nexport PORT=7000 # why\nEMPTY=\nPASSWORD='a b#c'\n");
         let mut variables = Variables::new(env);
         for (text, filled) in [
             ("$PORT:${PORT}", "7000:7000"),
@@ -189,7 +202,7 @@ mod tests {
     #[test]
     fn values_of_an_env_file_use_those_above_them() {
         let text = "A=1\nB=${A}2 # c\nC='$A'\nD=\"x\\\"\\$A\n$B\" # c\nE: yaml\nALONE\nF=a#b";
-        let values: Vec<String> = Variables::default().parse_env(text).into_iter().map(|it| it.1).collect();
+        let values: Vec<String> = parse_env(text).into_iter().map(|it| it.1).collect();
         assert_eq!(values, ["1", "12", "$A", "x\"$A\n12", "yaml", "a#b"]);
     }
 }

@@ -1,18 +1,14 @@
 //! YAML as a tree: a docker-compose.yml says the same thing in several shapes, so types cannot be fixed beforehand.
 
-use super::super::note::Problem;
-use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
-use serde_saphyr::{Error, Tagged};
-use std::fmt;
-use vitrine_collections::OrdMap;
-use vitrine_kubernetes::manifest::yaml_options;
-
-/// A value. Numbers and truths are their text, since Docker makes text of them as well.
-#[derive(Clone, Debug, Default, PartialEq)]
+/// A value.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::incoming) enum Yaml {
     #[default]
     Null,
     Text(String),
+    /// As Compose prints it.
+    Number(String),
+    Bool(bool),
     List(Vec<Yaml>),
     Map(Vec<(String, Yaml)>),
     /// `!override` or `!reset`: it takes the place of what it is laid over. [`Yaml::settle`] removes the mark.
@@ -20,41 +16,50 @@ pub(in crate::incoming) enum Yaml {
 }
 
 impl Yaml {
-    /// Reads a text. Its documents are laid over one another.
-    ///
-    /// # Errors
-    /// The line and what is wrong there.
-    pub fn parse(text: &str) -> Result<Yaml, Problem> {
-        Ok(Yaml::documents(text)?.into_iter().reduce(|all, next| all.with(&next)).unwrap_or_default())
+    /// How many levels it has below itself.
+    pub fn depth(&self) -> usize {
+        match self.untagged() {
+            Yaml::List(items) => items.iter().map(|it| 1 + it.depth()).max(),
+            other => other.entries().iter().map(|it| 1 + it.1.depth()).max(),
+        }
+        .unwrap_or(0)
     }
 
-    /// Reads the documents of a text.
-    ///
-    /// # Errors
-    /// The line and what is wrong there.
-    pub fn documents(text: &str) -> Result<Vec<Yaml>, Problem> {
-        serde_saphyr::from_str_multiple_with_options(text, yaml_options(false)).map_err(|error| {
-            let place = error.location().map_or(String::new(), |at| format!("Line {}: ", at.line()));
-            if is_limit(&error) {
-                let why = "with its anchors expanded, this file is too large or too deeply nested to open";
-                return Problem::Text {
-                    why: format!("{place}{why}. Drop a file with only the services that run Redis."),
-                };
-            }
-            // Some editors indent with tabs, which YAML forbids and Docker names as the error.
-            let why = error.without_snippet().to_string();
-            let why = why.lines().next().unwrap_or_default().trim_end_matches('.').to_owned();
-            Problem::Text { why: format!("{place}{why}. Docker cannot read this file either.") }
-        })
+    /// The value without `!override` or `!reset`.
+    pub fn untagged(&self) -> &Yaml {
+        if let Yaml::Replacing(value) = self { value } else { self }
+    }
+
+    pub fn is_reset(&self) -> bool {
+        matches!(self, Yaml::Replacing(value) if **value == Yaml::Null)
+    }
+
+    /// Whether a map has a value under a name.
+    pub fn has(&self, name: &str) -> bool {
+        self.get(name) != &Yaml::Null
+    }
+
+    /// Takes a value out of a map.
+    pub fn remove(&mut self, name: &str) -> Yaml {
+        match self {
+            Yaml::Map(entries) => entries.extract_if(.., |it| it.0 == name).next().unwrap_or_default().1,
+            Yaml::Replacing(value) => value.remove(name),
+            _ => Yaml::Null,
+        }
+    }
+
+    /// The text of the short syntax, or else that of a key in the long syntax.
+    pub fn text_or(&self, key: &str) -> &str {
+        if self.text().is_empty() { self.get(key).text() } else { self.text() }
     }
 
     /// About how much memory it takes, counted in values. A long text counts as several.
     pub fn size(&self) -> usize {
         1 + match self {
-            Yaml::Null => 0,
+            Yaml::Null | Yaml::Number(_) | Yaml::Bool(_) => 0,
             Yaml::Text(text) => text.len() / 64,
             Yaml::List(items) => items.iter().map(Yaml::size).sum(),
-            Yaml::Map(entries) => entries.iter().map(|(_, value)| value.size()).sum(),
+            Yaml::Map(entries) => entries.iter().map(|(key, value)| key.len() / 64 + value.size()).sum(),
             Yaml::Replacing(value) => value.size(),
         }
     }
@@ -91,8 +96,12 @@ impl Yaml {
                 self.settle();
             }
             Yaml::Map(entries) => {
-                entries.retain(|(_, value)| !matches!(value, Yaml::Replacing(it) if **it == Yaml::Null));
+                entries.retain(|(_, value)| !value.is_reset());
                 entries.iter_mut().for_each(|(_, value)| value.settle());
+            }
+            Yaml::List(items) => {
+                items.retain(|item| !item.is_reset());
+                items.iter_mut().for_each(Yaml::settle);
             }
             _ => {}
         }
@@ -100,18 +109,12 @@ impl Yaml {
 
     /// What a map has under a name; nothing for anything else.
     pub fn get(&self, name: &str) -> &Yaml {
-        const NULL: &Yaml = &Yaml::Null;
-        match self {
-            Yaml::Map(entries) => {
-                entries.iter().find(|(key, _)| key == name).map_or(NULL, |(_, value)| value)
-            }
-            _ => NULL,
-        }
+        self.entries().iter().find(|(key, _)| key == name).map_or(&Yaml::Null, |(_, value)| value)
     }
 
     /// The entries of a map.
     pub fn entries(&self) -> &[(String, Yaml)] {
-        if let Yaml::Map(entries) = self { entries } else { &[] }
+        if let Yaml::Map(entries) = self.untagged() { entries } else { &[] }
     }
 
     /// The elements of a list; one value alone is a list of one.
@@ -125,7 +128,12 @@ impl Yaml {
 
     /// A scalar's text; empty for anything else.
     pub fn text(&self) -> &str {
-        if let Yaml::Text(text) = self { text } else { "" }
+        match self.untagged() {
+            Yaml::Text(text) | Yaml::Number(text) => text,
+            Yaml::Bool(true) => "true",
+            Yaml::Bool(false) => "false",
+            _ => "",
+        }
     }
 
     /// The names in a list of texts or in a map.
@@ -150,156 +158,14 @@ impl Yaml {
         }
     }
 
-    fn into_map(self) -> Yaml {
-        let entry = |(name, value): (&str, Option<&str>)| {
-            (name.to_owned(), value.map_or(Yaml::Null, |value| Yaml::Text(value.to_owned())))
-        };
-        let Yaml::List(_) = self else { return self };
-        // Of two lines with one name, the later one counts.
-        let entries: OrdMap<_, _> = self.pairs().into_iter().map(entry).collect();
-        Yaml::Map(entries.into_iter().collect())
-    }
-
     /// Changes every text in it, but for the names.
     pub fn change_texts(&mut self, change: &mut dyn FnMut(&str) -> String) {
         match self {
-            Yaml::Null => {}
+            Yaml::Null | Yaml::Number(_) | Yaml::Bool(_) => {}
             Yaml::Text(text) => *text = change(text),
             Yaml::Replacing(value) => value.change_texts(change),
             Yaml::List(items) => items.iter_mut().for_each(|item| item.change_texts(change)),
             Yaml::Map(entries) => entries.iter_mut().for_each(|(_, value)| value.change_texts(change)),
         }
-    }
-
-    /// This with another on top of it, as `extends` and docker-compose.override.yml lay them: maps together, lists one behind the other, and
-    /// commands in place of commands.
-    pub fn with(self, over: &Yaml) -> Yaml {
-        match (self, over) {
-            (base, Yaml::Null) => base,
-            (Yaml::Replacing(base), other) if !matches!(other, Yaml::Replacing(_)) => {
-                Yaml::Replacing(Box::new(base.with(other)))
-            }
-            (Yaml::Map(mut entries), Yaml::Map(others)) => {
-                for (name, value) in others {
-                    match entries.iter_mut().find(|(own, _)| own == name) {
-                        Some((_, own)) if matches!(&**name, "command" | "entrypoint" | "test") => {
-                            *own = value.clone()
-                        }
-                        Some((_, own @ Yaml::Text(_))) if name == "env_file" => {
-                            let files = own.items().into_iter().chain(value.items()).cloned().collect();
-                            *own = if matches!(value, Yaml::Replacing(_)) {
-                                value.clone()
-                            } else {
-                                Yaml::List(files)
-                            };
-                        }
-                        Some((_, own)) => *own = std::mem::take(own).with(value),
-                        None => entries.push((name.clone(), value.clone())),
-                    }
-                }
-                Yaml::Map(entries)
-            }
-            (Yaml::List(mut items), Yaml::List(others)) => {
-                items.extend(others.iter().cloned());
-                Yaml::List(items)
-            }
-            // The one may write variables as a list and the other as a map.
-            (base @ (Yaml::List(_) | Yaml::Map(_)), other @ (Yaml::List(_) | Yaml::Map(_))) => {
-                base.into_map().with(&other.clone().into_map())
-            }
-            (Yaml::List(mut items), Yaml::Text(_)) => {
-                items.push(over.clone());
-                Yaml::List(items)
-            }
-            (_, other) => other.clone(),
-        }
-    }
-}
-
-/// Whether a text was refused for its size, and not for a mistake.
-fn is_limit(error: &Error) -> bool {
-    match error.without_snippet() {
-        Error::AliasError { error, .. } => is_limit(error),
-        Error::Budget { .. }
-        | Error::AliasReplayLimitExceeded { .. }
-        | Error::AliasReplayStackDepthExceeded { .. } => true,
-        _ => false,
-    }
-}
-
-impl<'de> Deserialize<'de> for Yaml {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Yaml, D::Error> {
-        from.deserialize_any(Tree)
-    }
-}
-
-struct Tree;
-
-impl<'de> Visitor<'de> for Tree {
-    type Value = Yaml;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a value")
-    }
-
-    fn visit_bool<E>(self, value: bool) -> Result<Yaml, E> {
-        Ok(Yaml::Text(value.to_string()))
-    }
-
-    fn visit_i64<E>(self, value: i64) -> Result<Yaml, E> {
-        Ok(Yaml::Text(value.to_string()))
-    }
-
-    fn visit_u64<E>(self, value: u64) -> Result<Yaml, E> {
-        Ok(Yaml::Text(value.to_string()))
-    }
-
-    fn visit_i128<E>(self, value: i128) -> Result<Yaml, E> {
-        Ok(Yaml::Text(value.to_string()))
-    }
-
-    fn visit_u128<E>(self, value: u128) -> Result<Yaml, E> {
-        Ok(Yaml::Text(value.to_string()))
-    }
-
-    fn visit_f64<E>(self, value: f64) -> Result<Yaml, E> {
-        Ok(Yaml::Text(value.to_string()))
-    }
-
-    fn visit_str<E>(self, value: &str) -> Result<Yaml, E> {
-        Ok(Yaml::Text(value.to_owned()))
-    }
-
-    fn visit_unit<E>(self) -> Result<Yaml, E> {
-        Ok(Yaml::Null)
-    }
-
-    fn visit_none<E>(self) -> Result<Yaml, E> {
-        Ok(Yaml::Null)
-    }
-
-    fn visit_some<D: Deserializer<'de>>(self, from: D) -> Result<Yaml, D::Error> {
-        Yaml::deserialize(from)
-    }
-
-    fn visit_seq<A: SeqAccess<'de>>(self, mut from: A) -> Result<Yaml, A::Error> {
-        let mut items = Vec::new();
-        while let Some(item) = from.next_element()? {
-            items.push(item);
-        }
-        Ok(Yaml::List(items))
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut from: A) -> Result<Yaml, A::Error> {
-        let mut entries = Vec::new();
-        while let Some((name, Tagged(value, tag))) = from.next_entry::<Yaml, Tagged<Yaml>>()? {
-            let value = match tag.as_deref() {
-                Some("!reset") => Yaml::Replacing(Box::default()),
-                Some("!override") => Yaml::Replacing(Box::new(value)),
-                _ => value,
-            };
-            entries.push((name.text().to_owned(), value));
-        }
-        Ok(Yaml::Map(entries))
     }
 }

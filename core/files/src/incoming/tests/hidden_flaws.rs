@@ -19,7 +19,7 @@ fn cluster(image: &str, options: &str, rest: &str) -> [(&'static str, String); 1
         "  nN:\n    image: {image}\n    command: redis-server --port 700N --cluster-enabled yes {options}\n    {rest}\n"
     );
     let services: String = ["1", "2", "3"].map(|n| service.replace('N', n)).concat();
-    [("compose.yml", format!("services:\n{services}"))]
+    [("compose.yml", format!("services:\n{services}volumes: {{v1: , v2: , v3: , all: }}\n"))]
 }
 
 #[test]

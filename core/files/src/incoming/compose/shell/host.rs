@@ -124,6 +124,7 @@ impl Host for Shell<'_> {
     }
 
     async fn count_command(&mut self) -> Run<()> {
+        self.has_run_script = true;
         self.spend(COMMAND_COST)
     }
 

@@ -52,6 +52,8 @@ pub(super) struct Shell<'a> {
     pub runs_valkey: bool,
     /// The programs that do not run here and may change a server.
     pub unknown_programs: OrdSet<String>,
+    /// Whether a command of a script has run, rather than only a program with its arguments.
+    pub has_run_script: bool,
     /// What is left of [`FUEL`].
     pub fuel: usize,
     mounted: &'a dyn Fn(&str) -> Lookup,
@@ -107,6 +109,7 @@ impl<'a> Shell<'a> {
             names_server: false,
             runs_valkey: false,
             unknown_programs: OrdSet::new(),
+            has_run_script: false,
             fuel: FUEL,
             mounted,
             may_have_left: false,

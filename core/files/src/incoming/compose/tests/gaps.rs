@@ -8,7 +8,8 @@ const MARK: &str = "# vitrine: at every start: ";
 fn cluster(before: &str, options: &str, rest: &str) -> String {
     let command = format!("sh -c '{before} redis-server --cluster-enabled yes --appendonly yes {options}'");
     let service = format!("  n#:\n    image: redis\n    command: {command}\n    {rest}\n");
-    format!("services:\n{}", ["1", "2", "3"].map(|n| service.replace('#', n)).concat())
+    let declared = "volumes: {d1: , d2: , d3: }\nnetworks: {net1: , net2: , net3: , all: }";
+    format!("{declared}\nservices:\n{}", ["1", "2", "3"].map(|n| service.replace('#', n)).concat())
 }
 
 #[track_caller]
@@ -25,7 +26,7 @@ fn unknown_keys_and_mounts() {
     for (rest, gap) in [
         ("restart: always\n    mem_limit: 1g\n    x-own: 1\n    volumes: ['./d#:/data:z']", ""),
         ("stop_signal: SIGKILL", "`stop_signal`"),
-        ("volumes_from: [other]", "`volumes_from`"),
+        ("volumes_from: ['container:other']", "`volumes_from`"),
         ("network_mode: none", "`network_mode`"),
         ("ulimits: {nofile: {soft: 40, hard: 40}}", "`ulimits`"),
         ("volumes: ['./d#:/data:O']", "`volumes: O`"),

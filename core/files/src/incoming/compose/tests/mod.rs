@@ -1,5 +1,8 @@
+mod differential;
 mod gaps;
+mod generator;
 mod projects;
+mod rejections;
 mod scripts;
 mod supervision;
 mod unsupported;

@@ -48,7 +48,7 @@ fn a_dependency_in_another_profile_is_a_mistake_unless_it_is_optional() {
         servers(&[("compose.yml", &format!("{PROFILES}  app: {{image: app, depends_on: {depends}}}\n"))])
     };
     assert_eq!(names(&with("[copy]")), "cache copy");
-    assert!(said(&with("[copy]")).contains("Docker does not start without the profile copy"));
+    assert!(said(&with("[copy]")).contains("`copy`, whose profile is not active"));
     assert_eq!(names(&with("{copy: {condition: service_started, required: false}}")), "cache");
 }
 

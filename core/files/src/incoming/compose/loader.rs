@@ -1,0 +1,318 @@
+//! Resolves files in Compose's order: variables, `include`, `extends`, the merge with earlier files, and the schema
+//! (compose-go, loader/loader.go).
+//!
+//! Paths in other files are rewritten, so that all of them start at the folder of the first file.
+
+use super::super::brought::Brought;
+use super::super::keys::folder_of;
+use super::super::note::Problem;
+use super::super::servers::Missing;
+use super::super::words;
+use super::env_file::EnvFiles;
+use super::image::mentions_redis;
+use super::merge::{self, merge};
+use super::paths::{self, Files};
+use super::project::{UNSET, documents, named};
+use super::rejection::{Rejections, child, shown};
+use super::schema;
+use super::service::split_mount;
+use super::variables::Variables;
+use super::yaml::Yaml;
+use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_kubernetes::manifest::YAML_VALUES_MAX;
+
+/// How deep files may include one another.
+const DEPTH_MAX: usize = 16;
+/// What a service counts for beside its values, so that a project has at most 5,000.
+const SERVICE_SIZE: usize = YAML_VALUES_MAX / 2500;
+/// The same for a file, of which a project has at most 1,000.
+const FILE_SIZE: usize = YAML_VALUES_MAX / 500;
+/// The parts of a service that decide what its server does.
+const DECISIVE: [&str; 7] = ["image", "build", "command", "entrypoint", "environment", "env_file", "volumes"];
+
+/// Services that can be extended, by file and name. The file that is being resolved has an empty path.
+type Bases = OrdMap<String, OrdMap<String, Yaml>>;
+
+pub(super) struct Loader<'a> {
+    files: &'a Files<'a>,
+    /// The files that are being included, the outermost first.
+    including: Vec<&'a str>,
+    /// Compose files that are named and were not brought.
+    lacking: Vec<String>,
+    pub rejections: Rejections,
+    /// The size of everything so far, see [`Yaml::size`].
+    size: usize,
+}
+
+impl<'a> Loader<'a> {
+    pub fn new(files: &'a Files<'a>) -> Loader<'a> {
+        Loader {
+            files,
+            including: vec![files.from],
+            lacking: Vec::new(),
+            rejections: Rejections::default(),
+            size: 0,
+        }
+    }
+
+    /// One sentence for all compose files that are missing.
+    pub fn missing(&self) -> Vec<Missing> {
+        let Some(path) = self.lacking.iter().find(|path| mentions_redis(path)).or(self.lacking.first())
+        else {
+            return Vec::new();
+        };
+        let instead = match self.lacking.len() as u64 - 1 {
+            0 => "Drop it too, or continue without the services in it.".to_owned(),
+            n => format!(
+                "Drop the whole folder, or continue without the services in it and in {}.",
+                words::count(n, "other file", "other files")
+            ),
+        };
+        vec![Missing { path: path.clone(), server: self.files.from.to_owned(), instead }]
+    }
+
+    pub fn find(&mut self, path: &str) -> Option<&'a Brought> {
+        let is_other = |file: &&Brought| !self.including.contains(&file.path());
+        let file = self.files.at(path).or_else(|| self.files.find(path).filter(is_other));
+        match file {
+            Some(file) if file.path() == self.files.from => {}
+            Some(file) => drop(self.files.text(file)),
+            None if self.lacking.iter().any(|known| known == path) => {}
+            None => self.lacking.push(path.to_owned()),
+        }
+        file
+    }
+
+    fn spend(&mut self, size: usize) -> Result<(), Problem> {
+        self.size += size;
+        if self.size > 2 * YAML_VALUES_MAX || self.including.len() > DEPTH_MAX {
+            let why =
+                "Its services are too many or too large to open. Drop a file with only those that run Redis.";
+            return Err(Problem::Text { why: why.into() });
+        }
+        Ok(())
+    }
+
+    /// Merges a file, whose paths start at `folder`, into `root`.
+    ///
+    /// # Errors
+    /// A file is no YAML, or the project is too large.
+    pub fn add(
+        &mut self,
+        mut root: Yaml,
+        file: &Brought,
+        folder: &str,
+        variables: &mut Variables,
+    ) -> Result<Yaml, Problem> {
+        for mut own in self.read(file, folder, variables)? {
+            let mut includes = Yaml::Map(vec![("include".into(), own.remove("include"))]);
+            includes.settle();
+            schema::check(&mut includes, "project", "", &mut self.rejections);
+            let mut included = Yaml::Null;
+            for entry in includes.get("include").items() {
+                included = merge(included, self.include(entry, folder, variables)?, "");
+            }
+            own = merge(included, own, "");
+            if let Some(services @ Yaml::Null) = own.get_mut("services") {
+                schema::check(services, "@service", "services", &mut self.rejections);
+            }
+            let mut bases = Bases::new();
+            bases.insert(String::new(), own.get("services").entries().iter().cloned().collect());
+            for (name, service) in own.get_mut("services").into_iter().flat_map(Yaml::entries_mut) {
+                *service = self.extended(name, folder, &mut bases, variables)?;
+            }
+            root = merge(root, own, "");
+            root.settle();
+            merge::deduplicate(&mut root, "");
+            schema::check(&mut root, "project", "", &mut self.rejections);
+        }
+        Ok(root)
+    }
+
+    /// Returns the documents of a file, with variables and paths resolved.
+    fn read(
+        &mut self,
+        file: &Brought,
+        folder: &str,
+        variables: &mut Variables,
+    ) -> Result<Vec<Yaml>, Problem> {
+        let mut all = documents(file, &mut self.rejections)?;
+        for root in &mut all {
+            self.spend(FILE_SIZE + root.size())?;
+            if self.including.len() == 1 && root.has("name") {
+                variables.project_name = variables.fill(root.get("name").text());
+                variables.report("name", &mut self.rejections);
+            }
+            for (section, value) in root.entries_mut() {
+                if section == "services" {
+                    for (name, service) in value.entries_mut() {
+                        self.interpolate_service(name, service, variables);
+                        move_paths(service, folder);
+                    }
+                    continue;
+                }
+                variables.interpolate(value, &shown(section), &mut self.rejections);
+                let paths = value.entries_mut().iter_mut().filter_map(|(_, it)| it.get_mut("file"));
+                paths.for_each(|path| path.change_texts(&mut |path| moved(folder, path)));
+            }
+        }
+        if variables.is_over_limit {
+            let why = "Its variables are too long or too deeply nested to open. Drop a file with only the services that run Redis.";
+            return Err(Problem::Text { why: why.into() });
+        }
+        Ok(all)
+    }
+
+    fn interpolate_service(&mut self, name: &str, service: &mut Yaml, variables: &mut Variables) {
+        let (place, mut unset) = (child("services", name), Vec::new());
+        for (key, value) in service.entries_mut() {
+            let names = variables.interpolate(value, &child(&place, key), &mut self.rejections);
+            unset.extend(names.into_iter().filter(|_| DECISIVE.contains(&key.as_str())).map(Yaml::Text));
+        }
+        if let Yaml::Map(entries) = service {
+            entries.push((UNSET.to_owned(), Yaml::List(unset)));
+        }
+    }
+
+    /// An entry of `include`. It has a folder and an .env file of its own; the outer variables come first.
+    fn include(&mut self, entry: &Yaml, outer: &str, variables: &Variables) -> Result<Yaml, Problem> {
+        let listed = if entry.text().is_empty() { entry.get("path") } else { entry };
+        let listed: Vec<String> = listed.names().into_iter().map(|path| paths::join(outer, path)).collect();
+        let folder = match entry.get("project_directory").text() {
+            "" => listed.first().map_or("", |path| folder_of(path)).to_owned(),
+            folder => paths::join(outer, folder),
+        };
+        let mut sources = Vec::new();
+        for path in entry.get("env_file").names().iter().map(|path| paths::join(outer, path)) {
+            match self.files.find(&path) {
+                Some(file) => sources.push(file),
+                None => {
+                    self.rejections.add_conditional("include", &format!("{path} is missing. Drop it too"))
+                }
+            }
+        }
+        sources.extend(self.files.at(&paths::join(&folder, ".env")).filter(|_| !entry.has("env_file")));
+        let mut env = EnvFiles::new(variables.clone());
+        for file in sources {
+            env.read(file.path(), &self.files.text(file).unwrap_or_default(), &mut self.rejections);
+        }
+        let (mut all, mut variables) = (Yaml::Null, env.into_variables());
+        for path in &listed {
+            let Some(file) = self.find(path) else { continue };
+            if self.including.contains(&file.path()) {
+                self.rejections
+                    .add("include", &format!("{path} includes itself. Remove an entry of that cycle"));
+                continue;
+            }
+            self.including.push(file.path());
+            all = self.add(all, file, &folder, &mut variables).map_err(|it| named(file, &it))?;
+            self.including.pop();
+        }
+        // In a list, a name without a value sees the included project's variables. In a map it does not.
+        for (_, service) in all.get_mut("services").into_iter().flat_map(Yaml::entries_mut) {
+            for line in service.get_mut("environment").into_iter().flat_map(Yaml::items_mut) {
+                if let Some(value) = variables.get(line.text()).filter(|_| !line.text().is_empty()) {
+                    *line = Yaml::Text(format!("{}={value}", line.text()));
+                    self.spend(line.size())?;
+                }
+            }
+        }
+        Ok(all)
+    }
+
+    /// Returns a service on top of all that it extends.
+    fn extended(
+        &mut self,
+        name: &str,
+        folder: &str,
+        bases: &mut Bases,
+        variables: &mut Variables,
+    ) -> Result<Yaml, Problem> {
+        let place = child(&child("services", name), "extends");
+        let (mut path, mut name) = (String::new(), name.to_owned());
+        let (mut chain, mut seen) = (Vec::new(), OrdSet::new());
+        loop {
+            let Some(service) = bases.get(&path).and_then(|services| services.get(&name)) else {
+                // A file that is missing may define it.
+                if self.lacking.is_empty() {
+                    let why =
+                        format!("there is no service `{}`. Correct the name or the `file`", shown(&name));
+                    self.rejections.add_for(&name, &place, &why);
+                }
+                break;
+            };
+            if !seen.insert((path.clone(), name)) {
+                self.rejections
+                    .add(&place, "the services extend one another in a cycle. Remove one `extends`");
+                break;
+            }
+            self.spend(SERVICE_SIZE + service.size())?;
+            let mut service = service.clone();
+            // An empty key stays, for the schema to reject.
+            let mut extends = if service.has("extends") { service.remove("extends") } else { Yaml::Null };
+            extends.settle();
+            chain.push((service, path.is_empty() && extends.has("file")));
+            if extends == Yaml::Null {
+                break;
+            }
+            schema::check(&mut extends, "extends", &place, &mut self.rejections);
+            name = extends.text_or("service").to_owned();
+            if extends.has("file") {
+                path = paths::join(
+                    if path.is_empty() { folder } else { folder_of(&path) },
+                    extends.get("file").text(),
+                );
+            }
+            if !bases.contains_key(&path) {
+                let Some(file) = self.find(&path) else { break };
+                let all = self.read(file, folder_of(&path), variables).map_err(|it| named(file, &it))?;
+                let mut root = all.into_iter().fold(Yaml::Null, |all, next| merge(all, next, ""));
+                merge::deduplicate(&mut root, "");
+                bases.insert(path.clone(), root.get("services").entries().iter().cloned().collect());
+            }
+        }
+        Ok(chain.into_iter().rfold(Yaml::Null, |mut base, (over, extends_file)| {
+            base.settle();
+            if extends_file {
+                merge::remove_repeated_mounts(&mut base, &over);
+            }
+            merge(base, over, merge::SERVICE)
+        }))
+    }
+}
+
+/// A path that is named in `folder`, as the first file would name it.
+fn moved(folder: &str, path: &str) -> String {
+    if folder.is_empty() || paths::is_absolute(path) {
+        path.to_owned()
+    } else {
+        format!("./{}", paths::join(folder, path))
+    }
+}
+
+/// Rewrites the paths of a service whose file is in `folder`. `build` gets its long form, so that an override can add to it.
+fn move_paths(service: &mut Yaml, folder: &str) {
+    for (key, value) in service.entries_mut() {
+        if key == "build" && !value.text().is_empty() {
+            *value = Yaml::Map(vec![("context".into(), value.clone())]);
+        }
+        let inner = match key.as_str() {
+            "volumes" => "source",
+            "env_file" => "path",
+            "build" => "context",
+            _ => continue,
+        };
+        for item in value.items_mut() {
+            let is_bind = item.get("type").text() == "bind";
+            let is_short = matches!(item, Yaml::Text(_));
+            let path = if is_short { Some(item) } else { item.get_mut(inner) };
+            let Some(Yaml::Text(path)) = path else { continue };
+            if key != "volumes" || is_bind {
+                *path = moved(folder, path);
+            } else if is_short && path.starts_with('.') {
+                let source = split_mount(path).0;
+                *path = format!("{}{}", moved(folder, &source), &path[source.len()..]);
+            }
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! What Docker Compose rejects. The project still opens, but no check of it passes.
+//!
+//! A message names keys and never quotes a value, which may be a secret.
+
+use super::super::note::Note;
+use super::super::servers::{Missing, Servers};
+use vitrine_collections::OrdMap;
+
+/// How many are listed of those that are certain, and of the others.
+const LISTED_MAX: usize = 10;
+pub(super) const SET_VARIABLE: &str = "Drop the .env file that sets it";
+
+#[derive(Clone, Default)]
+pub(super) struct Rejections {
+    /// Each place, with the cause and the remedy.
+    certain: Vec<(String, String)>,
+    /// Those that a variable or an option of the real command may avoid. The user can accept them.
+    conditional: Vec<(String, String)>,
+    /// Interpolated texts that may differ on the user's machine, each with the variable that is unknown.
+    pub guessed: OrdMap<String, String>,
+}
+
+/// Returns a name without what a typo may have joined to it, as in `PASSWORD=secret`.
+pub(super) fn shown(name: &str) -> String {
+    let is_kept = |c: &char| c.is_alphanumeric() || "._-/<".contains(*c);
+    let kept: String = name.chars().take_while(is_kept).take(64).collect();
+    if kept.len() < name.len() { kept + "…" } else { kept }
+}
+
+/// Returns the place of a key in a map.
+pub(super) fn child(place: &str, key: &str) -> String {
+    if place.is_empty() { shown(key) } else { format!("{place}.{}", shown(key)) }
+}
+
+fn push(list: &mut Vec<(String, String)>, place: &str, why: &str) {
+    // An anchor repeats its mistake in every service.
+    let key = |place: &str| match place.strip_prefix("services.") {
+        Some(rest) => rest.split_once('.').unwrap_or_default().1.to_owned(),
+        None => place.to_owned(),
+    };
+    let is_same = |it: &(String, String)| it.1 == why && key(&it.0) == key(place);
+    if list.len() < LISTED_MAX && !list.iter().any(is_same) {
+        list.push((place.into(), why.into()));
+    }
+}
+
+impl Rejections {
+    pub fn add(&mut self, place: &str, why: &str) {
+        push(&mut self.certain, place, why);
+    }
+
+    pub fn add_conditional(&mut self, place: &str, why: &str) {
+        push(&mut self.conditional, place, why);
+    }
+
+    /// Adds a rejection that is due to a value, and so perhaps to a variable that is not set.
+    pub fn add_for(&mut self, value: &str, place: &str, why: &str) {
+        match self.guessed.get(value) {
+            Some(name) => {
+                self.add_conditional(place, &format!("it needs a value for {name}. {SET_VARIABLE}"))
+            }
+            None => self.add(place, why),
+        }
+    }
+
+    pub fn extend(&mut self, other: &Rejections) {
+        other.certain.iter().for_each(|(place, why)| self.add(place, why));
+        other.conditional.iter().for_each(|(place, why)| self.add_conditional(place, why));
+    }
+
+    /// Records them as gaps.
+    pub fn record(&self, servers: &mut Servers) {
+        let text = |(place, why): &(String, String)| format!("Docker Compose rejects `{place}`: {why}.");
+        servers.notes.extend(self.certain.iter().map(text).map(Note::InvalidProject));
+        let gap = |instead| Missing { path: String::new(), server: String::new(), instead };
+        servers.missing.extend(self.conditional.iter().map(text).map(gap));
+    }
+}

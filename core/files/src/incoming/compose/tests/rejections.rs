@@ -1,0 +1,86 @@
+//! How mistakes are reported: with a remedy, without secrets, and in bounded time.
+
+use super::*;
+
+fn with(lines: &str, files: &[(&str, &str)]) -> Servers {
+    let compose = format!("services:\n  r:\n    image: redis:7.2\n    {lines}\n");
+    servers(&[&[("compose.yaml", compose.as_str())], files].concat())
+}
+
+/// Returns the gaps that remain after the user has accepted all that can be.
+fn rejected(servers: &Servers) -> String {
+    let gaps = servers.gaps().open.into_iter();
+    gaps.filter(|gap| gap.kind == vitrine_core::sim::model::GapKind::Rejected).map(|gap| gap.text).collect()
+}
+
+#[test]
+fn a_rejection_names_the_key_and_the_remedy() {
+    for (lines, key, remedy) in [
+        ("networks: [back]", "services.r.networks", "top-level `networks`"),
+        ("deploy: {resources: {limit: {}}}", "services.r.deploy.resources.limit", "spelling"),
+        ("command: [--port, 7000]", "services.r.command", "quotes"),
+        ("hostname: ${A", "services.r.hostname", "`$$`"),
+    ] {
+        let text = rejected(&with(lines, &[]));
+        assert!(text.contains(key) && text.contains(remedy), "{lines}: {text}");
+    }
+}
+
+#[test]
+fn what_a_missing_file_may_fix_is_a_gap_that_can_be_accepted() {
+    for lines in
+        ["hostname: ${A:?}", "volumes: ['$A:/data']", "mem_limit: $A", "networks: [$A]", "ports: ['$A:$A']"]
+    {
+        for files in [&[][..], &[(".env.example", "A=\ncopy this file!\n")]] {
+            let servers = with(lines, files);
+            assert_eq!(rejected(&servers), "", "{lines}");
+            assert!(servers.gaps().texts().concat().contains(".env file"), "{lines}");
+        }
+    }
+    assert_eq!(rejected(&with("networks: [back]\ninclude: [networks.yml]", &[])), "");
+}
+
+#[test]
+fn a_password_that_looks_like_a_substitution_is_literal() {
+    let files = [(".env", "P='x$(hunter77)y'\n"), ("r.conf", "requirepass x$(hunter77)y\n")];
+    for lines in [
+        "command: [redis-server, --requirepass, '${P}']",
+        "command: sh -c 'redis-server --requirepass \"$$P\"'\n    environment: [P]",
+        "command: /r.conf\n    volumes: ['./r.conf:/r.conf']",
+    ] {
+        let servers = with(lines, &files);
+        assert_eq!(password(&servers, "r").as_deref(), Some("x$(hunter77)y"), "{lines}");
+        assert!(!said(&servers).contains("hunter77"), "{lines}");
+    }
+}
+
+#[test]
+fn notes_and_gaps_have_no_secrets() {
+    for lines in [
+        "build: https://bob:hunter77@example.com/redis.git",
+        "build: {context: 'https://example.com/redis.tar?token=hunter77'}",
+        "\ninclude: ['https://hunter77@example.com/redis.git']",
+        "extends: {file: 'https://bob:hunter77@example.com/redis.git', service: a}",
+        "command: sh -c 'redis-server --requirepass hunter77$$(date)'",
+        "environment: ['P=${hunter77', 'Q=${U:?hunter77}']",
+        "command: sh -c 'printf -v PASSWORD %y hunter77; redis-server'",
+        "env_file: a.env",
+    ] {
+        let said = said(&with(lines, &[("a.env", "P hunter77\n")]));
+        assert!(!said.is_empty() && !said.contains("hunter77"), "{lines}: {said}");
+    }
+}
+
+#[test]
+fn unclosed_braces_are_scanned_once() {
+    let lines = format!("environment: {{A: '{}'}}", "${A ".repeat(200_000));
+    assert!(rejected(&with(&lines, &[])).contains("`$$`"));
+}
+
+#[test]
+fn a_long_chain_of_dependencies_takes_linear_space() {
+    let chain = (1..1300).map(|n| format!("  r{n}: {{image: redis, depends_on: [r{}]}}\n", n - 1));
+    let servers = with(&format!("\n  r0: {{image: redis}}\n{}", chain.collect::<String>()), &[]);
+    assert!(servers.gaps().texts().concat().contains("more than 200"));
+    assert!(servers.nodes.iter().all(|node| node.conf.len() < 2000));
+}
