@@ -271,13 +271,19 @@ impl<'a> Loader<'a> {
                 bases.insert(path.clone(), root.get("services").entries().iter().cloned().collect());
             }
         }
-        Ok(chain.into_iter().rfold(Yaml::Null, |mut base, (over, extends_file)| {
+        let mut base = Yaml::Null;
+        while let Some((over, extends_file)) = chain.pop() {
             base.settle();
             if extends_file {
-                merge::remove_repeated_mounts(&mut base, &over);
+                chain
+                    .iter()
+                    .map(|it| &it.0)
+                    .chain([&over])
+                    .for_each(|it| merge::remove_repeated_mounts(&mut base, it));
             }
-            merge(base, over, merge::SERVICE)
-        }))
+            base = merge(base, over, merge::SERVICE);
+        }
+        Ok(base)
     }
 }
 

@@ -102,7 +102,7 @@ pub(super) fn remove_repeated_mounts(base: &mut Yaml, over: &Yaml) {
 /// Empty if the item has none.
 fn identity(item: &Yaml, path: &str) -> String {
     match (path, item.get("target").text()) {
-        ("volumes", "") => paths::join("", &split_mount(item.text()).1),
+        ("volumes", "") => split_mount(item.text()).1,
         ("volumes" | "configs" | "secrets", target) if !target.is_empty() => paths::join("", target),
         ("configs", _) => format!("/{}", item.text_or("source")),
         ("secrets", _) => format!("/run/secrets/{}", item.text_or("source")),
@@ -115,16 +115,36 @@ fn identity(item: &Yaml, path: &str) -> String {
 pub(super) fn deduplicate(value: &mut Yaml, path: &str) {
     match value {
         Yaml::List(items) if is_in(SEQUENCES, path) || is_in(KEYED, path) => {
-            let mut places: OrdMap<String, usize> = OrdMap::new();
-            for item in std::mem::take(items) {
-                let key = identity(&item, path);
-                let at = if key.is_empty() { items.len() } else { *places.entry(key).or_insert(items.len()) };
-                match items.get_mut(at) {
-                    Some(earlier) => *earlier = item,
-                    None => items.push(item),
-                }
+            keep_last(items, path);
+            // Compose compares targets as they are written, and again after it has normalized them.
+            if path == "volumes" {
+                items.iter_mut().for_each(normalize_target);
+                keep_last(items, path);
             }
         }
         _ => value.entries_mut().iter_mut().for_each(|(key, value)| deduplicate(value, &child(path, key))),
+    }
+}
+
+fn keep_last(items: &mut Vec<Yaml>, path: &str) {
+    let mut places: OrdMap<String, usize> = OrdMap::new();
+    for item in std::mem::take(items) {
+        let key = identity(&item, path);
+        let at = if key.is_empty() { items.len() } else { *places.entry(key).or_insert(items.len()) };
+        match items.get_mut(at) {
+            Some(earlier) => *earlier = item,
+            None => items.push(item),
+        }
+    }
+}
+
+fn normalize_target(mount: &mut Yaml) {
+    let mut parts = super::formats::mount_parts(mount.text());
+    let at = usize::from(parts.len() > 1);
+    let target = paths::join("", parts[at]);
+    // An invalid mount keeps its text, by which a rejection finds the variable that caused it.
+    if target.starts_with('/') && !parts.contains(&"") {
+        parts[at] = &target;
+        *mount = Yaml::Text(parts.join(":"));
     }
 }
