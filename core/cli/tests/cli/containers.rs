@@ -8,7 +8,7 @@ const REPLICAOF: &str = "replicaof 10.5.0.1 6379";
 /// Returns a master, two replicas and three Sentinels. The replicas have these arguments and lines, and all
 /// servers have the `shared` lines.
 fn setup(arguments: &str, lines: &str, shared: &str) -> TempDir {
-    let (mut compose, mut files) = ("services:\n".to_owned(), Vec::new());
+    let (mut compose, mut files) = ("networks: {net: }\nservices:\n".to_owned(), Vec::new());
     let server =
         "appendonly yes\nmin-replicas-to-write 1\nmin-replicas-max-lag 2\nrepl-diskless-sync-delay 0\n";
     let sentinel = "sentinel monitor m 10.5.0.1 6379 2\nsentinel down-after-milliseconds m 2000\n\

@@ -20,7 +20,7 @@ pub use selector::{Requirement, Selector};
 pub use serde_json::Value;
 pub use template::{Container, Handler, Mount, Probe, Role, Source, Template, Volume, suffix_of};
 pub use variables::{MISSING_SECRET, data_of, expand};
-pub use yaml::{MANIFEST_LEN_MAX, YAML_VALUES_MAX, read_objects, read_yaml, write_objects, yaml_options};
+pub use yaml::{MANIFEST_LEN_MAX, YAML_VALUES_MAX, read_objects, read_yaml, write_objects};
 
 use crate::SECOND_US;
 use std::collections::BTreeMap;

@@ -30,12 +30,10 @@ pub fn read_objects(text: &str) -> Result<Vec<Value>, String> {
     Ok(objects.filter(|object| !kind(object).is_empty()).collect())
 }
 
-/// The parser's options, also for Compose files. With `strict_booleans`, `yes` and `no` are text.
-#[inline] // so that opening a Compose file does not wait for this crate's part of the download
-pub fn yaml_options(strict_booleans: bool) -> serde_saphyr::Options {
+fn yaml_options() -> serde_saphyr::Options {
     serde_saphyr::options! {
         duplicate_keys: serde_saphyr::DuplicateKeyPolicy::LastWins,
-        strict_booleans: strict_booleans,
+        strict_booleans: true,
         leading_zero_numbers_as_strings: true,
         allow_numeric_underscores: false,
         non_finite_float_policy: serde_saphyr::NonFiniteFloatPolicy::AsString,
@@ -49,7 +47,7 @@ pub fn yaml_options(strict_booleans: bool) -> serde_saphyr::Options {
 /// # Errors
 /// The line, and what is wrong there.
 pub fn read_yaml(text: &str) -> Result<Vec<Value>, String> {
-    serde_saphyr::from_str_multiple_with_options(text, yaml_options(true)).map_err(|error| {
+    serde_saphyr::from_str_multiple_with_options(text, yaml_options()).map_err(|error| {
         let place = error.location().map_or(String::new(), |at| format!("line {}: ", at.line()));
         let why = error.without_snippet().to_string();
         format!("{place}{}", why.lines().next().unwrap_or_default().trim_end_matches('.'))

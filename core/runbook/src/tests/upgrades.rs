@@ -81,7 +81,8 @@ fn docker_run_must_repeat_the_command() {
 #[test]
 fn docker_run_warns_that_its_volume_is_assumed() {
     let text = "docker stop kv; docker rm kv\ndocker run -d --name kv -v dtaa:/data redis:8.8";
-    let report = on_compose("  kv:\n    image: redis:7.2\n    volumes: ['data:/data']\n", text);
+    let report =
+        on_compose("  kv:\n    image: redis:7.2\n    volumes: ['data:/data']\nvolumes: {data: }\n", text);
     assert_eq!(assert_finding(&report, 2, Topic::Script, "misspelled volume"), Level::Warning);
 }
 

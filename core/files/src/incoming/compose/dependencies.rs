@@ -22,7 +22,13 @@ pub(super) fn of(service: &Yaml) -> Vec<Dependency<'_>> {
     let linked = lenders.chain(service.get("links").names()).filter_map(|it| it.split(':').next());
     let shared =
         ["network_mode", "ipc", "pid", "uts"].map(|key| service.get(key).text().strip_prefix("service:"));
-    all.extend(linked.chain(shared.into_iter().flatten()).map(|name| (name, true)));
+    let explicit: OrdSet<&str> = all.iter().map(|it| it.0).collect();
+    all.extend(
+        linked
+            .chain(shared.into_iter().flatten())
+            .filter(|it| !explicit.contains(it))
+            .map(|name| (name, true)),
+    );
     all
 }
 

@@ -33,6 +33,12 @@ const DECISIVE: [&str; 7] = ["image", "build", "command", "entrypoint", "environ
 /// Services that can be extended, by file and name. The file that is being resolved has an empty path.
 type Bases = OrdMap<String, OrdMap<String, Yaml>>;
 
+/// Returns a name as Compose normalizes it.
+pub(super) fn project_name(name: &str) -> String {
+    let kept = name.replace(|c: char| !c.is_ascii_alphanumeric() && !"_-".contains(c), "");
+    kept.trim_start_matches(['_', '-']).to_ascii_lowercase()
+}
+
 pub(super) struct Loader<'a> {
     files: &'a Files<'a>,
     /// The files that are being included, the outermost first.
@@ -140,7 +146,7 @@ impl<'a> Loader<'a> {
         for root in &mut all {
             self.spend(FILE_SIZE + root.size())?;
             if self.including.len() == 1 && root.has("name") {
-                variables.project_name = variables.fill(root.get("name").text());
+                variables.project_name = project_name(&variables.fill(root.get("name").text()));
                 variables.report("name", &mut self.rejections);
             }
             for (section, value) in root.entries_mut() {
@@ -198,7 +204,10 @@ impl<'a> Loader<'a> {
         }
         let (mut all, mut variables) = (Yaml::Null, env.into_variables());
         for path in &listed {
-            let Some(file) = self.find(path) else { continue };
+            let Some(file) = self.find(path) else {
+                self.spend(FILE_SIZE)?;
+                continue;
+            };
             if self.including.contains(&file.path()) {
                 self.rejections
                     .add("include", &format!("{path} includes itself. Remove an entry of that cycle"));

@@ -117,11 +117,12 @@ impl Reader<'_> {
             let value = self.value(depth)?.unwrap_or_default();
             let is_new = names.insert(name.clone());
             if !is_new || !matches!(key, Yaml::Text(_)) {
-                let why =
-                    if is_new { "is not a string. Put it in quotes" } else { "appears twice. Keep one" };
-                self.parsed
-                    .wrong_key
-                    .get_or_insert_with(|| (line, format!("the key `{}` {why}", shown(&name))));
+                // A number may be the end of a password with a comma.
+                let why = || match is_new {
+                    true => "a key is not a string. Put it in quotes".to_owned(),
+                    false => format!("the key `{}` appears twice. Keep one", shown(&name)),
+                };
+                self.parsed.wrong_key.get_or_insert_with(|| (line, why()));
             }
             match value {
                 Yaml::List(maps) if name == "<<" => merged.extend(maps),

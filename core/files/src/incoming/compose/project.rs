@@ -77,7 +77,8 @@ impl Project {
 /// Reads the .env file, or else a sample of it.
 fn read_variables(files: &Files<'_>, notes: &mut Vec<Note>, rejections: &mut Rejections) -> Variables {
     let mut outer = Variables::default();
-    outer.project_name = words::file_name(folder_of(files.from).trim_end_matches('/')).to_ascii_lowercase();
+    outer.project_name =
+        super::loader::project_name(words::file_name(folder_of(files.from).trim_end_matches('/')));
     // A browser may have taken the dot away.
     let Some(file) = [".env", "env"].iter().chain(&SAMPLES).find_map(|name| files.at(name)) else {
         return outer;
@@ -106,8 +107,11 @@ pub(super) fn named(file: &Brought, problem: &Problem) -> Problem {
 /// # Errors
 /// It is no YAML.
 pub(super) fn documents(file: &Brought, rejections: &mut Rejections) -> Result<Vec<Yaml>, Problem> {
-    // Web pages have spaces that only look like one.
-    let text = read_text(file)?.0.replace('\u{a0}', " ");
+    // A copy from a web page has no-break spaces where YAML needs plain ones. In a valid file, Compose passes them on.
+    let text = read_text(file)?.0;
+    let is_copy = text.contains(":\u{a0}")
+        || text.lines().any(|line| line.trim_start_matches([' ', '-']).starts_with('\u{a0}'));
+    let text = if is_copy { text.replace('\u{a0}', " ") } else { text };
     let parser::Parsed { mut documents, wrong_key } = parser::parse(block_in_notes(&text).unwrap_or(&text))?;
     if let Some((line, why)) = wrong_key {
         rejections.add(&format!("{}:{line}", file.path()), &why);

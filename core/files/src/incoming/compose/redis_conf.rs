@@ -59,6 +59,10 @@ pub(super) fn conf(
         lines.extend([line, "\n"]);
         named.extend(named_file(line, service, files));
     }
+    for (name, _) in process.options.lines().filter_map(|line| line.split(' ').next()?.split_once('\u{a0}')) {
+        let why = "a no-break space (U+00A0) follows it instead of a space".to_owned();
+        notes.push(Note::Rejected { place: String::new(), text: name.to_owned(), why });
+    }
     // The container's own files come before others of the same name.
     let found = if named.is_empty() { Vec::new() } else { [files.found, &named].concat() };
     let found = if named.is_empty() { files.found } else { &found };

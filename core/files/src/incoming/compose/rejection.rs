@@ -57,6 +57,8 @@ impl Rejections {
     pub fn add_for(&mut self, value: &str, place: &str, why: &str) {
         match self.guessed.get(value) {
             Some(name) => {
+                // What follows a `$` in a password looks like a name.
+                let name = if vitrine_data::secrets::is_sensitive(value) { "a variable" } else { name };
                 self.add_conditional(place, &format!("it needs a value for {name}. {SET_VARIABLE}"))
             }
             None => self.add(place, why),

@@ -84,3 +84,26 @@ fn a_long_chain_of_dependencies_takes_linear_space() {
     assert!(servers.gaps().texts().concat().contains("more than 200"));
     assert!(servers.nodes.iter().all(|node| node.conf.len() < 2000));
 }
+
+#[test]
+fn a_no_break_space_in_a_valid_file_reaches_the_server() {
+    assert!(rejected(&with("command: redis-server --appendonly\u{a0}yes", &[])).contains("U+00A0"));
+}
+
+#[test]
+fn a_link_does_not_make_an_optional_dependency_required() {
+    let lines = "links: [x]\n    depends_on: {x: {condition: service_started, required: false}}\n  x: {image: nginx, profiles: [p]}";
+    assert_eq!(with(lines, &[]).gaps().texts().concat(), "");
+}
+
+#[test]
+fn the_end_of_a_password_with_a_comma_is_not_quoted() {
+    let text = rejected(&with("environment: {REDIS_PASSWORD: ab,98765}", &[]));
+    assert!(text.contains("not a string") && !text.contains("98765"), "{text}");
+}
+
+#[test]
+fn the_name_of_a_project_is_normalized() {
+    let servers = with("command: redis-server --dbfilename $COMPOSE_PROJECT_NAME\nname: My.App", &[]);
+    assert!(servers.setup(1).nodes[0].conf.contains("dbfilename myapp"));
+}
