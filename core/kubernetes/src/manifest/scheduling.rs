@@ -28,7 +28,12 @@ pub(super) fn ignored_fields(object: &Value, pod: &Value) -> Vec<&'static str> {
     let is_set = |it: &Value| !items(it).is_empty() || it.as_object().is_some_and(|map| !map.is_empty());
     let has_rules = |key: &str| [REQUIRED, PREFERRED].iter().any(|it| is_set(&pod["affinity"][key][it]));
     let terms = || items(&pod["affinity"]["podAntiAffinity"][REQUIRED]).iter();
-    let is_platform = |key: &String| key.ends_with("kubernetes.io/os") || key.ends_with("kubernetes.io/arch");
+    let is_platform = |(key, value): (&String, &String)| {
+        matches!(
+            (key.trim_start_matches("beta."), value.as_str()),
+            ("kubernetes.io/os", "linux") | ("kubernetes.io/arch", "amd64" | "arm64")
+        )
+    };
     let namespace = Value::from(object["metadata"]["namespace"].as_str().unwrap_or("default"));
     let looks_elsewhere =
         |term: &Value| is_set(&term["namespaces"]) && !items(&term["namespaces"]).contains(&namespace);
@@ -41,7 +46,7 @@ pub(super) fn ignored_fields(object: &Value, pod: &Value) -> Vec<&'static str> {
     let fields = [
         // The scheduler sets it in every pod that kubectl prints.
         ("nodeName", kind(object) != "Pod" && !text(&pod["nodeName"]).is_empty()),
-        ("nodeSelector", !labels(&pod["nodeSelector"]).keys().all(is_platform)),
+        ("nodeSelector", !labels(&pod["nodeSelector"]).iter().all(is_platform)),
         ("nodeAffinity", has_rules("nodeAffinity")),
         ("podAffinity", has_rules("podAffinity")),
         (

@@ -163,6 +163,7 @@ fn scheduling_fields_that_are_not_simulated_are_gaps() {
         gaps(objects("pod", &fields.replace("PREFERRED", "preferredDuringSchedulingIgnoredDuringExecution")))
     };
     for (fields, named) in [
+        ("nodeSelector: {kubernetes.io/os: Linux}", "nodeSelector"),
         ("nodeSelector: {pool: redis}", "nodeSelector"),
         ("affinity: {nodeAffinity: {REQUIRED: {nodeSelectorTerms: []}}}", "nodeAffinity"),
         ("affinity: {podAffinity: {PREFERRED: [{weight: 1}]}}", "podAffinity"),
