@@ -158,7 +158,6 @@ impl Node {
         }
 
         let background = self.snapshot_running();
-        let first_output = self.outputs_waiting();
         if self.aof.on_disk(self.now, &config, background, op, &result, &mut self.out) {
             if self.turn.aof_waits {
                 // Commands buffered while the file was being switched must be written before the turn can
@@ -182,7 +181,9 @@ impl Node {
 
         self.continue_seeding();
         self.shutdown_step();
-        self.log_copy_on_write(first_output);
+        if let Some(child) = self.out.finished_child.take() {
+            self.log_copy_on_write(child);
+        }
     }
 
     /// Answers the client whose SAVE has ended, or continues a shutdown.

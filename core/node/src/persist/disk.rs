@@ -30,6 +30,22 @@ pub struct Outbox {
     notes: Option<VecDeque<(u64, Note)>>,
     /// Whether sample keys and ballast count: the simulation has a declared size.
     pub(crate) weighs: bool,
+    /// Set by a background save or AOF rewrite that has just succeeded. The node takes it.
+    pub(crate) finished_child: Option<FinishedChild>,
+}
+
+/// A child process that has written its whole snapshot.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FinishedChild {
+    pub snapshot: SnapshotKind,
+    /// The index, among the pending outputs, of the log line that announces it.
+    pub log_index: usize,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum SnapshotKind {
+    Rdb,
+    AofBase,
 }
 
 impl Outbox {
@@ -66,6 +82,12 @@ impl Outbox {
     /// Writes a line of level notice to the log.
     pub fn notice(&mut self, text: impl Into<String>) {
         self.log(LogLevel::Notice, text);
+    }
+
+    /// Logs that a child process has succeeded, and records that for the node.
+    pub(crate) fn child_succeeded(&mut self, snapshot: SnapshotKind, text: &str) {
+        self.finished_child = Some(FinishedChild { snapshot, log_index: self.outputs.len() });
+        self.notice(text);
     }
 
     /// Writes a line of level warning to the log.

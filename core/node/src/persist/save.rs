@@ -7,7 +7,7 @@
 //!
 //! Both use the same state machine. As in Redis, SAVE blocks the node ([`Saves::blocks`]).
 
-use super::disk::{DiskResult, Outbox, Sequence, folder_of};
+use super::disk::{DiskResult, Outbox, Sequence, SnapshotKind, folder_of};
 use super::file::{FileJob, FileStep, Made, Source};
 use super::keep::{Copying, Kept};
 use crate::config::Config;
@@ -325,7 +325,7 @@ impl<S: Source> Saves<S> {
         if job.background {
             self.last_duration_s = now.wall_s() - job.started_s;
             if ok {
-                out.notice("Background saving terminated with success");
+                out.child_succeeded(SnapshotKind::Rdb, "Background saving terminated with success");
             } else {
                 out.warning("Background saving error");
             }

@@ -22,6 +22,7 @@ use crate::node::client::{Client, ClientId, Role, SnapshotFilter};
 use crate::node::{ChildKind, Node};
 use crate::note::Note;
 use crate::persist::ballast::Ballast;
+use crate::persist::disk::{FinishedChild, SnapshotKind};
 use crate::persist::file::{Made, Source as _};
 use crate::persist::rdb::format::Format;
 use crate::persist::source::{ChildSource, DatasetSource};
@@ -545,25 +546,38 @@ impl Node {
         }
 
         if is_finished {
-            let first_output = self.outputs_waiting();
+            let child = self.log_end_of_transfer(&job);
             self.sync_job_ended(&job);
-            self.log_copy_on_write(first_output);
+            if let Some(child) = child {
+                self.log_copy_on_write(child);
+            }
         } else {
             self.repl.sync = Some(job);
         }
     }
 
-    /// Marks the replicas online after the whole snapshot has been sent.
-    fn sync_job_ended(&mut self, job: &SyncJob) {
-        if job.eof_mark.is_some() {
+    /// Logs that the whole snapshot has been sent. Returns the child process whose success is in the log, if any.
+    fn log_end_of_transfer(&mut self, job: &SyncJob) -> Option<FinishedChild> {
+        let success = if job.eof_mark.is_some() {
             let count = job.targets.len();
             let text = format!("Diskless rdb transfer, done reading from pipe, {count} replicas still up.");
             self.log(LogLevel::Warning, text);
-            self.log(LogLevel::Notice, "Background RDB transfer terminated with success");
+            "Background RDB transfer terminated with success"
         } else if job.has_child() {
-            self.log(LogLevel::Notice, "Background saving terminated with success");
-        }
+            "Background saving terminated with success"
+        } else {
+            return None;
+        };
 
+        // With `loglevel warning`, there is no line for the copy-on-write totals to precede.
+        let log_index = self.outputs_waiting();
+        self.log(LogLevel::Notice, success);
+        (self.outputs_waiting() > log_index)
+            .then_some(FinishedChild { snapshot: SnapshotKind::Rdb, log_index })
+    }
+
+    /// Marks the replicas online after the whole snapshot has been sent.
+    fn sync_job_ended(&mut self, job: &SyncJob) {
         let now_s = self.now.wall_s();
         // Empty snapshots are exempt, so that a new setup replicates as soon as it has formed.
         let ack_races_child_exit = self.host.is_simulated

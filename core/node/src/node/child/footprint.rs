@@ -10,6 +10,7 @@ use super::copies::{Forked, Written};
 use super::failure::ChildKind;
 use crate::host::{LogLevel, Output};
 use crate::node::Node;
+use crate::persist::disk::{FinishedChild, SnapshotKind};
 use crate::store::{HashSeed, Object};
 use crate::version::Behavior;
 
@@ -259,26 +260,17 @@ impl Node {
         CowInfo { current, peak: pages.peak.max(current), ..self.child.cow }
     }
 
-    /// Logs a finished child's copy-on-write totals. It looks for the child's success line among the outputs
-    /// from index `first` on, and inserts the report before it, as in Redis's log.
-    pub(crate) fn log_copy_on_write(&mut self, first: usize) {
+    /// Logs a finished child's copy-on-write totals. As in Redis's log, they precede the line about its success.
+    pub(crate) fn log_copy_on_write(&mut self, child: FinishedChild) {
         if self.child.pages.is_none() {
             return;
         }
-        let found = self.out.outputs.iter().enumerate().skip(first).find_map(|(at, output)| match output {
-            Output::Log { text, .. } => {
-                Some((at, text.strip_suffix(" terminated with success")?.contains("AOF")))
-            }
-            _ => None,
-        });
-        let Some((at, is_aof)) = found else { return };
 
         let current = self.measure_copy_on_write();
         let Some(pages) = self.child.pages.take() else { return };
-        let (last, name) = if is_aof {
-            (&mut self.child.cow.last_aof, "AOF rewrite")
-        } else {
-            (&mut self.child.cow.last_rdb, "RDB")
+        let (last, name) = match child.snapshot {
+            SnapshotKind::AofBase => (&mut self.child.cow.last_aof, "AOF rewrite"),
+            SnapshotKind::Rdb => (&mut self.child.cow.last_rdb, "RDB"),
         };
         *last = pages.peak;
         self.note_child_success();
@@ -287,6 +279,6 @@ impl Node {
         let peak = pages.peak >> 20;
         let average = (pages.sum / u128::from(pages.samples)) >> 20;
         let text = format!("Fork CoW for {name}: current {current} MB, peak {peak} MB, average {average} MB");
-        self.out.outputs.insert(at, Output::Log { level: LogLevel::Notice, text });
+        self.out.outputs.insert(child.log_index, Output::Log { level: LogLevel::Notice, text });
     }
 }

@@ -21,7 +21,7 @@ use crate::config::Config;
 use crate::event::{Event, SaveKind};
 use crate::host::{DiskRequest, Now, OpId};
 use crate::persist::aof::manifest::{Manifest, ManifestStep};
-use crate::persist::disk::{DiskResult, Outbox, Sequence, join};
+use crate::persist::disk::{DiskResult, Outbox, Sequence, SnapshotKind, join};
 use crate::persist::file::{FileJob, Made, Source};
 use std::rc::Rc;
 
@@ -207,7 +207,10 @@ impl<S: Source> Aof<S> {
                 Some(Ok(size)) => {
                     let temp = file.path().clone();
                     out.notice(format!("Successfully created the temporary AOF base file {temp}"));
-                    out.notice("Background AOF rewrite terminated with success");
+                    out.child_succeeded(
+                        SnapshotKind::AofBase,
+                        "Background AOF rewrite terminated with success",
+                    );
                     Transition::Next(self.install_phase(config, temp, size, out))
                 }
                 Some(Err((step, error))) => {
