@@ -36,7 +36,8 @@ use vitrine_core::sim::testbed::{Plan, search};
 pub struct Search {
     inner: search::Search,
     shards: usize,
-    faults: Vec<SearchFault>,
+    /// `None` stands for all faults that the servers allow.
+    faults: Option<Vec<SearchFault>>,
     invariants: BTreeMap<&'static str, Invariant>,
 }
 
@@ -109,7 +110,7 @@ impl SearchFault {
 
 impl Search {
     pub(crate) fn new(plan: &Plan, shards: usize) -> Search {
-        Search { inner: search::Search::of(plan), shards, faults: Vec::new(), invariants: BTreeMap::new() }
+        Search { inner: search::Search::of(plan), shards, faults: None, invariants: BTreeMap::new() }
     }
 
     /// Runs `workload` on fresh servers: first without faults, then once for each schedule.
@@ -133,6 +134,10 @@ impl Search {
         mut workload: impl FnMut(&Servers) -> Result<T>,
         mut invariant: impl FnMut(&Servers, T) -> Result<()>,
     ) -> Result<()> {
+        if self.faults.as_ref().is_some_and(Vec::is_empty) {
+            return Err(Error::plain("`faults` is empty. Pass at least one `SearchFault`."));
+        }
+
         let result = self.inner.run(
             |inner| {
                 let servers = Servers::for_search(inner.clone(), self.shards);
@@ -151,10 +156,7 @@ impl Search {
             return report;
         }
 
-        if let Some((problem, _)) = report.split_once(" The faults are ") {
-            return format!("{problem} Pass at least one `SearchFault`.");
-        }
-        for kind in &self.faults {
+        for kind in self.faults.iter().flatten() {
             report =
                 report.replace(&format!("the fault `{}`", kind.name()), &format!("`SearchFault::{kind:?}`"));
         }
@@ -182,7 +184,11 @@ impl Search {
     /// Selects the kinds of faults. The default is all that apply to these servers.
     pub fn faults(self, kinds: impl IntoIterator<Item = SearchFault>) -> Search {
         let faults = Vec::from_iter(kinds);
-        Search { inner: self.inner.faults(faults.iter().map(|kind| kind.name())), faults, ..self }
+        Search {
+            inner: self.inner.faults(faults.iter().map(|kind| kind.name())),
+            faults: Some(faults),
+            ..self
+        }
     }
 
     /// Adds built-in invariants. There are none by default.

@@ -177,7 +177,7 @@ impl Testbed {
         // A managed service gives its replicas the password, so they are always expected to sync.
         let ready = if plan.managed.is_some() { "whole" } else { options.ready_condition() };
         testbed.console.history.is_starting = true;
-        testbed.until(ready).map_err(|why| options.with_login_hint(why))?;
+        testbed.until(ready).map_err(|why| options.with_login_hint(why, &testbed.world))?;
         testbed.console.history.is_starting = false;
         Ok(testbed)
     }

@@ -10,6 +10,7 @@ use crate::sim::compat::setup::{NodeSetup, Setup};
 use crate::sim::compat::stored;
 use crate::sim::compat::versions::marked;
 use crate::sim::model::deployment::NODES_MAX;
+use crate::sim::world::World;
 use crate::version::Version;
 
 /// Which servers there are.
@@ -201,11 +202,15 @@ impl Options {
     }
 
     /// Adds to the reason why the servers do not start which directive may be missing.
-    pub(super) fn with_login_hint(&self, why: String) -> String {
+    pub(super) fn with_login_hint(&self, why: String, world: &World) -> String {
         let has = |directive: &str| self.conf.lines().any(|line| has_word(line, 0, directive));
+        let mut servers = world.hosts.procs.iter().filter_map(|process| process.node());
+        let has_unlinked_replica =
+            servers.any(|server| server.is_replica() && !server.replication().link_up());
+
         if !has("requirepass") && !has("user") {
             why
-        } else if why.ends_with("has no link to its master") {
+        } else if has_unlinked_replica {
             format!(
                 "{why}. Replicas log in with `masterauth PASSWORD` and `masteruser USER`: check these in `conf`"
             )
