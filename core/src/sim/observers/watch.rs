@@ -21,7 +21,7 @@ use crate::sim::model::ids::NodeId;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::observers::calls::Calls;
 use crate::sim::observers::check::{Checker, Checks, Violation};
-use crate::sim::observers::ledger::Ledger;
+use crate::sim::observers::ledger::{DiskOp, Ledger, Sender};
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
 use crate::sim::processes::program::Running;
@@ -77,9 +77,9 @@ impl Watch {
         } else if self.ledger.is_none() {
             let mut ledger = Ledger::new(&hosts.procs);
             ledger.at(hosts.s.now_us, hosts.s.trace.last_id());
-            for (index, process) in hosts.procs.iter().enumerate() {
+            for (index, process) in NodeId::all().zip(&*hosts.procs) {
                 if let Some(node) = process.node() {
-                    ledger.started(index as u32, node, hosts.master_of(node).map(|master| master.0));
+                    ledger.started(index, node, hosts.master_of(node));
                 }
             }
             self.ledger = Some(Box::new(ledger));
@@ -103,8 +103,8 @@ impl Watch {
 
     /// Runs the sampled checks immediately.
     pub fn check_now(&mut self, hosts: &Hosts) {
-        let masters: Vec<Option<u32>> =
-            hosts.procs.iter().map(|p| Some(hosts.master_of(p.node()?)?.0)).collect();
+        let masters: Vec<Option<NodeId>> =
+            hosts.procs.iter().map(|process| hosts.master_of(process.node()?)).collect();
         if let Some(checker) = &mut self.checker {
             checker.at(hosts.s.now_us, hosts.s.trace.last_id());
             checker.now(&hosts.procs, &masters);
@@ -158,7 +158,7 @@ impl Watch {
             let process = hosts.procs.get(hosts.net.host_at(conn_ref, 1 - side)? as usize)?;
             Some((process.ip.clone(), process.port))
         };
-        checker.sentinel_input(index.0, now_ms, input, peer);
+        checker.sentinel_input(index, now_ms, input, peer);
     }
 
     /// Called for each output of a Sentinel. `now_ms` is its wall clock.
@@ -175,14 +175,14 @@ impl Watch {
         }
         if let Some(checker) = &mut self.checker {
             checker.at(hosts.s.now_us, hosts.s.trace.last_id());
-            checker.sentinel_output(&hosts.procs, index.0, now_ms, node, output);
+            checker.sentinel_output(&hosts.procs, index, now_ms, node, output);
         }
     }
 
     /// Called when a node reports a change to its data.
     fn on_change(&mut self, hosts: &Hosts, index: NodeId, node: &Node, event: &Event) {
         if let (Some(checker), Event::Executed(executed)) = (&mut self.checker, event) {
-            checker.executed(index.0, node, &hosts.procs[index].disk, executed);
+            checker.executed(index, node, &hosts.procs[index].disk, executed);
         }
     }
 
@@ -201,10 +201,10 @@ impl Watch {
             let sender = end.and_then(|(conn, side)| {
                 Some((conn, &clients.all[hosts.net.client_at(conn, 1 - side)? as usize]))
             });
-            let client = sender.map(|(conn, sender)| (conn, sender.link.caller.0));
+            let client = sender.map(|(conn, sender)| Sender { conn, client: sender.link.caller });
 
             ledger.at(hosts.s.now_us, hosts.s.trace.last_id());
-            ledger.note(&hosts.procs, index.0, node, note, client);
+            ledger.note(&hosts.procs, index, node, note, client);
 
             // Match a new write to its call, even if the connection has closed. Any client may follow it with
             // WAIT, except a workload that never sends one.
@@ -225,7 +225,7 @@ impl Watch {
         let now = (hosts.s.now_us, hosts.s.trace.last_id());
         if let Some(checker) = &mut self.checker {
             checker.at(now.0, now.1);
-            checker.event(&hosts.procs, index.0, node, event);
+            checker.event(&hosts.procs, index, node, event);
         }
     }
 
@@ -236,8 +236,8 @@ impl Watch {
             && hosts.procs[index].kind.holds_data()
         {
             checker.at(now.0, now.1);
-            let to = hosts.net.host_at(conn_ref, 1 - side).unwrap_or(u32::MAX);
-            checker.sent(&hosts.procs, index.0, to, bytes);
+            let to = hosts.net.host_at(conn_ref, 1 - side).map_or(NodeId::MAX, NodeId);
+            checker.sent(&hosts.procs, index, to, bytes);
         }
     }
 
@@ -247,7 +247,7 @@ impl Watch {
         let now = (hosts.s.now_us, hosts.s.trace.last_id());
         if let Some(checker) = &mut self.checker {
             checker.at(now.0, now.1);
-            checker.answered(&hosts.procs, index.0, conn);
+            checker.answered(&hosts.procs, index, conn);
         }
 
         if let Some((conn_ref, side)) = hosts.net.lookup(index.0, conn)
@@ -256,7 +256,7 @@ impl Watch {
         {
             ledger.at(now.0, now.1);
             ledger.sent(conn_ref, len);
-            self.calls.answers(ledger, index.0, conn_ref);
+            self.calls.answers(ledger, index, conn_ref);
         }
     }
 
@@ -272,7 +272,7 @@ impl Watch {
     fn on_disk(&mut self, hosts: &Hosts, index: NodeId, op: OpId, request: &DiskRequest) {
         let process = hosts.procs[index].starts;
         if let Some(ledger) = self.ledger_now(hosts) {
-            ledger.asked(index.0, (process, op), request);
+            ledger.asked(index, DiskOp { process, id: op }, request);
         }
     }
 
@@ -282,11 +282,11 @@ impl Watch {
         if let Some(checker) = &mut self.checker
             && done.process == process.starts
         {
-            checker.disk_done(index.0, &process.disk, done);
+            checker.disk_done(index, &process.disk, done);
         }
         if let Some(ledger) = &mut self.ledger {
             ledger.at(now.0, now.1);
-            ledger.done(index.0, &process.disk, done);
+            ledger.done(index, &process.disk, done);
         }
     }
 
@@ -298,18 +298,12 @@ impl Watch {
 
         if let Some(checker) = &mut self.checker {
             checker.at(now.0, now.1);
-            checker.turn(
-                &hosts.procs,
-                index.0,
-                node,
-                follows.map(|master| master.0),
-                hosts.faults.len() == 0,
-            );
+            checker.turn(&hosts.procs, index, node, follows, hosts.faults.len() == 0);
         }
 
         if let Some(ledger) = &mut self.ledger {
             ledger.at(now.0, now.1);
-            ledger.look(index.0, node, follows.map(|master| master.0));
+            ledger.look(index, node, follows);
             if ledger.trim_due() {
                 let net = &hosts.net;
                 ledger.trim(&hosts.procs, |conn| {
@@ -325,13 +319,13 @@ impl Watch {
         if let Some(node) = hosts.procs[index].node_mut() {
             self.configure_node(node);
             if let Some(ledger) = &mut self.ledger {
-                ledger.started(index.0, node, None);
+                ledger.started(index, node, None);
             }
         }
         if let Some(checker) = &mut self.checker {
-            checker.started(index.0);
+            checker.started(index);
             if hosts.procs[index].kind == ProgramKind::Sentinel {
-                checker.sentinel_started(index.0);
+                checker.sentinel_started(index);
             }
         }
     }
@@ -342,7 +336,7 @@ impl Watch {
         let process = &hosts.procs[index];
         if let Some(ledger) = &mut self.ledger {
             ledger.at(now.0, now.1);
-            ledger.process_ended(index.0, process);
+            ledger.process_ended(index, process);
         }
     }
 }

@@ -62,10 +62,10 @@ impl ZoneLoss {
         ZoneLoss { voters, of: 0, left: 0, needed: 0, replaced, orphaned, needs_all_slots: false }
     }
 
-    fn lose(&mut self, master: u32, replica: Option<u32>) {
+    fn lose(&mut self, master: NodeId, replica: Option<NodeId>) {
         match replica {
-            Some(replica) => self.replaced.push((master, replica)),
-            None => self.orphaned.push(master),
+            Some(replica) => self.replaced.push((master.0, replica.0)),
+            None => self.orphaned.push(master.0),
         }
     }
 }
@@ -88,7 +88,7 @@ pub(crate) fn zone_losses(hosts: &Hosts, zones: &[Zone]) -> Vec<ZoneLoss> {
     let sides = groups(hosts);
     let loss = |zone: &Zone| {
         let survivors = survivors_without(hosts, zone, &sides);
-        let survives = |node: u32| survivors[node as usize];
+        let survives = |node: NodeId| survivors[node.index()];
         match &cluster {
             Some((node, view)) => loss_of_cluster(hosts, node, view, &survives),
             None => loss_of_servers(hosts, &survives),
@@ -101,25 +101,26 @@ pub(crate) fn zone_losses(hosts: &Hosts, zones: &[Zone]) -> Vec<ZoneLoss> {
 /// any partition.
 fn survivors_without(hosts: &Hosts, zone: &Zone, sides: &[Vec<String>]) -> Vec<bool> {
     let mut survives: Vec<bool> = hosts.procs.iter().map(|process| process.life == Life::Running).collect();
-    zone.nodes.iter().for_each(|&node| survives[node as usize] = false);
+    for &node in &zone.nodes {
+        survives[node as usize] = false;
+    }
 
     let of_side = |side: &Vec<String>| {
-        side.iter()
-            .filter_map(|name| Some(hosts.node_index(name)?.0))
-            .filter(|&node| survives[node as usize])
-            .collect()
+        side.iter().filter_map(|name| hosts.node_index(name)).filter(|node| survives[node.index()]).collect()
     };
-    let mut sides: Vec<Vec<u32>> = sides.iter().map(of_side).collect();
+    let mut sides: Vec<Vec<NodeId>> = sides.iter().map(of_side).collect();
     sides.order_by_key(Vec::len);
-    sides.iter().rev().skip(1).flatten().for_each(|&node| survives[node as usize] = false);
+    for node in sides.iter().rev().skip(1).flatten() {
+        survives[node.index()] = false;
+    }
     survives
 }
 
 /// Returns true if a replica has its master's data. One that cannot authenticate, or awaits its first full
 /// sync, is not elected.
-fn follows(hosts: &Hosts, replica: u32, master: u32) -> bool {
-    let Some(status) = hosts.node_at(NodeId(replica)).map(Node::status) else { return false };
-    let has_lost_master = hosts.procs[master as usize].life != Life::Running || !groups(hosts).is_empty();
+fn follows(hosts: &Hosts, replica: NodeId, master: NodeId) -> bool {
+    let Some(status) = hosts.node_at(replica).map(Node::status) else { return false };
+    let has_lost_master = hosts.procs[master].life != Life::Running || !groups(hosts).is_empty();
     status.master.is_none_or(|link| link.up || (has_lost_master && !link.syncing && status.offset > 1))
 }
 
@@ -127,13 +128,13 @@ fn loss_of_cluster(
     hosts: &Hosts,
     observer: &Node,
     view: &ClusterView,
-    survives: &dyn Fn(u32) -> bool,
+    survives: &dyn Fn(NodeId) -> bool,
 ) -> ZoneLoss {
     let node_of = |known: &NodeView| {
         hosts.node_of_id(&known.name).or_else(|| hosts.node_of_address(&known.ip, known.port))
     };
     // Match by ID: a node with a wiped disk has the old address, but a new ID.
-    let runs = |known: &NodeView| hosts.node_of_id(&known.name).filter(|&node| survives(node.0));
+    let runs = |known: &NodeView| hosts.node_of_id(&known.name).filter(|&node| survives(node));
 
     let mut loss = ZoneLoss::of(Voters::Masters);
     loss.needs_all_slots = observer.config().cluster_require_full_coverage;
@@ -144,10 +145,7 @@ fn loss_of_cluster(
         } else if let Some(lost) = node_of(master) {
             let replicas = view.nodes.iter().filter(|known| known.master.as_ref() == Some(&master.name));
             let mut eligible = replicas.filter(|known| !known.flags.contains("nofailover")).filter_map(runs);
-            loss.lose(
-                lost.0,
-                eligible.find(|&replica| follows(hosts, replica.0, lost.0)).map(|replica| replica.0),
-            );
+            loss.lose(lost, eligible.find(|&replica| follows(hosts, replica, lost)));
         }
     }
 
@@ -156,13 +154,13 @@ fn loss_of_cluster(
 }
 
 /// Predicts the loss outside a cluster, with or without Sentinels.
-fn loss_of_servers(hosts: &Hosts, survives: &dyn Fn(u32) -> bool) -> ZoneLoss {
+fn loss_of_servers(hosts: &Hosts, survives: &dyn Fn(NodeId) -> bool) -> ZoneLoss {
     let sentinel_views = named_masters::sentinel_views(&hosts.procs);
     let sentinels: Vec<NodeId> = hosts.sentinels().collect();
     let mut loss = ZoneLoss::of(if sentinels.is_empty() { Voters::Nobody } else { Voters::Sentinels });
     let latest: Vec<_> = named_masters::latest(&sentinel_views).collect();
     loss.of = sentinels.len();
-    loss.left = sentinels.iter().filter(|&&node| survives(node.0)).count();
+    loss.left = sentinels.iter().filter(|&&node| survives(node)).count();
     loss.needed =
         latest.iter().map(|sentinel_view| sentinel_view.view.votes_needed).max().unwrap_or(loss.of / 2 + 1);
 
@@ -179,24 +177,23 @@ fn loss_of_servers(hosts: &Hosts, survives: &dyn Fn(u32) -> bool) -> ZoneLoss {
         (loss.left, loss.needed, loss.of) = worst;
     }
 
-    let mut masters: Vec<u32> = latest.iter().filter_map(|sentinel_view| sentinel_view.master).collect();
+    let mut masters: Vec<NodeId> = latest.iter().filter_map(|sentinel_view| sentinel_view.master).collect();
     if masters.is_empty() {
         let servers = hosts.present().filter(|(_, process)| process.node().is_some());
-        masters = servers.map(|(node, _)| hosts.master_followed_by(node).unwrap_or(node).0).collect();
+        masters = servers.map(|(node, _)| hosts.master_followed_by(node).unwrap_or(node)).collect();
         masters.order();
         masters.dedup();
     }
 
     for master in masters.into_iter().filter(|&master| !survives(master)) {
-        let may_take_over = |&node: &u32| {
-            let is_allowed =
-                hosts.node_at(NodeId(node)).is_some_and(|node| node.config().replica_priority > 0);
+        let may_take_over = |&node: &NodeId| {
+            let is_allowed = hosts.node_at(node).is_some_and(|node| node.config().replica_priority > 0);
             survives(node)
                 && is_allowed
-                && hosts.master_followed_by(NodeId(node)) == Some(NodeId(master))
+                && hosts.master_followed_by(node) == Some(master)
                 && follows(hosts, node, master)
         };
-        loss.lose(master, (0..hosts.procs.len() as u32).find(may_take_over));
+        loss.lose(master, hosts.ids().find(may_take_over));
     }
     loss
 }

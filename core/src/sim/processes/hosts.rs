@@ -202,8 +202,12 @@ impl Hosts {
     }
 
     pub fn name_at_place(&self, place: &Place) -> String {
-        let name = self.node_at_place(place).map(|node| self.name_of_host(node.0).to_owned());
+        let name = self.node_at_place(place).map(|node| self.name_of(node).to_owned());
         name.unwrap_or_else(|| format!("{}:{}", place.0, place.1))
+    }
+
+    pub fn name_of(&self, node: NodeId) -> &str {
+        self.name_of_host(node.0)
     }
 
     pub fn name_of_host(&self, host: u32) -> &str {

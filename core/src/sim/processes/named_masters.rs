@@ -10,6 +10,7 @@
 use crate::node::Node;
 use crate::sentinel::view::{MasterView, Place};
 use crate::sim::model::deployment::is_shared;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
 use crate::sim::processes::process::Process;
 use crate::sim::processes::program::Running;
@@ -17,35 +18,34 @@ use vitrine_collections::OrdMap;
 
 /// One running Sentinel's view of one monitored master.
 pub(crate) struct SentinelMaster {
-    pub sentinel: u32,
+    pub sentinel: NodeId,
     /// The view is taken at time 0, so do not use its durations.
     pub view: MasterView,
     /// The server at the address that it gives to clients.
-    pub master: Option<u32>,
+    pub master: Option<NodeId>,
     /// The other servers that it knows under that name, unless they were removed.
-    pub others: Vec<u32>,
+    pub others: Vec<NodeId>,
 }
 
 /// The server that a Sentinel reaches at a place. A loopback address is its own host's, unless all share it.
-fn server_at(procs: &[Process], sentinel: &Process, (ip, port): &Place) -> Option<u32> {
+fn server_at(procs: &[Process], sentinel: &Process, (ip, port): &Place) -> Option<NodeId> {
     let is_there = |process: &Process| {
         let is_local = is_shared(ip) && (process.ip == sentinel.ip || is_shared(&process.ip));
         process.kind.holds_data() && process.port == *port && (process.ip == *ip || is_local)
     };
-    procs.iter().position(is_there).map(|index| index as u32)
+    procs.iter().position(is_there).map(NodeId::at)
 }
 
 /// Returns each running Sentinel's view of each master that it monitors.
 pub(crate) fn sentinel_views(procs: &[Process]) -> Vec<SentinelMaster> {
     let mut all = Vec::new();
-    for (sentinel, process) in (0..).zip(procs) {
+    for (sentinel, process) in NodeId::all().zip(procs) {
         let Some(Running::Sentinel(node)) = &process.program else { continue };
         for view in node.sentinel().map(|machine| machine.view(0).masters).unwrap_or_default() {
             let master = server_at(procs, process, &view.address);
             let places = view.replicas.iter().map(|replica| &replica.address).chain([&view.watched]);
             let servers = places.filter_map(|place| server_at(procs, process, place));
-            let others =
-                servers.filter(|&server| Some(server) != master && !procs[server as usize].removed).collect();
+            let others = servers.filter(|&server| Some(server) != master && !procs[server].removed).collect();
             all.push(SentinelMaster { sentinel, view, master, others });
         }
     }
@@ -66,14 +66,13 @@ pub(crate) fn latest(sentinel_views: &[SentinelMaster]) -> impl Iterator<Item = 
 
 /// Maps each server that Sentinels or a provider watch to the master that serves its keys. A group is
 /// omitted while its supposed master is not a running master.
-pub(crate) fn serving(procs: &[Process]) -> OrdMap<u32, u32> {
-    let serves = |&master: &u32| {
-        procs[master as usize].node().is_some_and(|node| !node.is_replica() && !node.loading())
-    };
+pub(crate) fn serving(procs: &[Process]) -> OrdMap<NodeId, NodeId> {
+    let serves =
+        |&master: &NodeId| procs[master].node().is_some_and(|node| !node.is_replica() && !node.loading());
     let mut serving = OrdMap::new();
-    for (server, process) in (0..).zip(procs) {
-        if let Some(primary) = process.primary.filter(|primary| serves(&primary.0)) {
-            serving.insert(server, primary.0);
+    for (server, process) in NodeId::all().zip(procs) {
+        if let Some(primary) = process.primary.filter(|primary| serves(primary)) {
+            serving.insert(server, primary);
         }
     }
 
@@ -88,7 +87,7 @@ pub(crate) fn serving(procs: &[Process]) -> OrdMap<u32, u32> {
 }
 
 /// Returns the master that the Sentinels report for the group that `server` belongs to.
-pub(crate) fn named_master(hosts: &Hosts, server: u32) -> Option<u32> {
+pub(crate) fn named_master(hosts: &Hosts, server: NodeId) -> Option<NodeId> {
     let includes_server = |sentinel_view: &&SentinelMaster| {
         sentinel_view.master == Some(server) || sentinel_view.others.contains(&server)
     };
@@ -97,8 +96,11 @@ pub(crate) fn named_master(hosts: &Hosts, server: u32) -> Option<u32> {
 
 /// Describes the first disagreement among the Sentinels and their servers. `node` looks up a running server
 /// by number.
-pub(crate) fn disagreement<'a>(procs: &[Process], node: impl Fn(u32) -> Option<&'a Node>) -> Option<String> {
-    let name = |index: u32| procs[index as usize].name.as_str();
+pub(crate) fn disagreement<'a>(
+    procs: &[Process],
+    node: impl Fn(NodeId) -> Option<&'a Node>,
+) -> Option<String> {
+    let name = |index: NodeId| procs[index].name.as_str();
     let all = sentinel_views(procs);
     all.iter().find_map(|SentinelMaster { sentinel, view, master, others }| {
         let sentinel = name(*sentinel);
@@ -121,7 +123,7 @@ pub(crate) fn disagreement<'a>(procs: &[Process], node: impl Fn(u32) -> Option<&
             return Some(format!("{sentinel} considers {} down, or is replacing it", name(master)));
         }
 
-        let follows = |server: &u32| {
+        let follows = |server: &NodeId| {
             let link = node(*server).and_then(|node| node.replication().master.as_ref());
             link.is_some_and(|link| {
                 link.port == *port && (link.host == *ip || link.host.eq_ignore_ascii_case(name(master)))

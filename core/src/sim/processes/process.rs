@@ -299,7 +299,7 @@ pub(crate) enum End {
     /// Its process ended. The text is [`Process::ended_by`].
     Process(Life, Option<&'static str>),
     /// A full sync from this master replaced it.
-    Resync(Option<u32>),
+    Resync(Option<NodeId>),
     /// DEBUG RELOAD replaced it.
     Reload,
     /// CLUSTER RESET emptied it.
@@ -311,7 +311,7 @@ pub(crate) enum End {
     /// The disk was wiped.
     Wiped,
     /// A node's file was copied onto the disk.
-    Copied { node: u32, path: String, to_path: String },
+    Copied { node: NodeId, path: String, to_path: String },
     /// A file was uploaded.
     Uploaded { path: String },
     /// A file or a folder was deleted.

@@ -145,7 +145,7 @@ impl World {
                 let to = self.hosts.node_index(&to)?;
                 let file = self.hosts.procs[node].disk.read_file(&path)?;
                 let to_path = to_path.unwrap_or_else(|| path.clone());
-                let how = End::Copied { node: node.0, path, to_path: to_path.clone() };
+                let how = End::Copied { node, path, to_path: to_path.clone() };
                 self.change_disk(to, how, |disk, _| {
                     disk.preload(&to_path, &file);
                     disk.note_edit(&to_path);

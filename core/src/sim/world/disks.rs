@@ -27,7 +27,7 @@ impl World {
         if let Some(checker) =
             self.watch.checker.as_mut().filter(|_| !matches!(how, End::Power(_) | End::Wiped))
         {
-            checker.disk_changed(index.0);
+            checker.disk_changed(index);
         }
         let disk = &mut self.hosts.procs[index].disk;
         let ledger_and_old_disk = self.watch.ledger.as_mut().map(|ledger| (ledger, disk.clone()));
@@ -45,7 +45,7 @@ impl World {
 
         if let Some((ledger, before)) = ledger_and_old_disk {
             ledger.at(self.hosts.s.now_us, self.hosts.s.trace.last_id());
-            ledger.disk_changed(&self.hosts.procs, index.0, &before, how);
+            ledger.disk_changed(&self.hosts.procs, index, &before, how);
         }
         self.hosts.collect_changes(index);
         self.machine_changed(index, &old_machine);

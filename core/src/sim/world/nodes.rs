@@ -169,7 +169,7 @@ impl World {
             process.disk.installed = spec.version;
             self.set_machine(index, spec.machine);
         }
-        self.watch.ledger.iter_mut().for_each(|ledger| ledger.replace_node(index.0));
+        self.watch.ledger.iter_mut().for_each(|ledger| ledger.replace_node(index));
         index
     }
 

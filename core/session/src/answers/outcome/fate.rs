@@ -364,7 +364,7 @@ fn two_masters(world: &World, impact: &Impact) -> Option<String> {
         batch.owner == Some(old)
             && batch.is_acknowledged
             && batch.status != Status::Lost
-            && (is_writing || batch.held().iter().all(|(node, _)| *node != heir))
+            && (is_writing || batch.held().all(|(node, _)| node != heir))
     });
 
     let heir = world.name_of_host(heir);

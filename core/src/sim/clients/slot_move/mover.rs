@@ -15,6 +15,7 @@ use crate::sim::clients::terminal::{
     COMMAND_TIMEOUT_US, TermKind, TermLine, lost_words, migrate_timeout_us, text_of,
 };
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::NodeId;
 use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
@@ -97,9 +98,9 @@ impl Mover {
     }
 
     /// Returns the slots that it is still going to take from a node.
-    pub fn pending_slots(&self, node: u32) -> impl Iterator<Item = u16> {
+    pub fn pending_slots(&self, node: NodeId) -> impl Iterator<Item = u16> {
         let left = self.cli.moves().1.iter();
-        left.filter(move |slot_move| self.runs() && self.masters[slot_move.source].node == node)
+        left.filter(move |slot_move| self.runs() && self.masters[slot_move.source].node == node.0)
             .map(|slot_move| slot_move.slot)
     }
 

@@ -194,6 +194,8 @@ pub(crate) struct Terminal {
     current: Option<RunningCommand>,
     output: Chunks<TermLine>,
     answer: Answer,
+    /// Whether the last line's answer reports a timeout.
+    has_timed_out: bool,
     /// How many lines have left the queue.
     begun_lines: u64,
     errors: Chunks<errors::LineError>,
@@ -240,6 +242,7 @@ impl Terminal {
             current: None,
             output: Chunks::default(),
             answer: Answer::default(),
+            has_timed_out: false,
             begun_lines: 0,
             errors: Chunks::default(),
         }
@@ -280,11 +283,11 @@ impl Terminal {
             return;
         }
         let sentinel_views = named_masters::sentinel_views(procs);
-        let primary = procs.iter().find_map(|process| Some(process.primary?.0));
+        let primary = procs.iter().find_map(|process| process.primary);
         if let Some(master) = named_masters::latest(&sentinel_views).find_map(|view| view.master).or(primary)
         {
             self.session.get_or_insert_default();
-            let master = (procs[master as usize].ip.clone(), procs[master as usize].port);
+            let master = (procs[master].ip.clone(), procs[master].port);
             self.new_master = Some(master).filter(|master| self.seeds != std::slice::from_ref(master));
         }
     }
@@ -352,7 +355,15 @@ impl Terminal {
         &self.answer
     }
 
+    /// Returns true if the last line has sent a command and given up on its reply. The server may still execute it.
+    pub fn has_timed_out(&self) -> bool {
+        self.has_timed_out
+    }
+
     fn output_line(&mut self, line: TermLine) {
+        if line.kind == TermKind::Input {
+            self.has_timed_out = false;
+        }
         self.answer.take(&line);
         self.keep_error(&line);
         if self.output.len() == OUTPUT_LINES_MAX {
@@ -767,6 +778,8 @@ impl Terminal {
         if !self.up {
             return self.connect_failed(io, NetError::TimedOut.strerror());
         }
+
+        self.has_timed_out = true;
         // Omit redis-cli's `(error)` prefix, which marks errors from the server.
         self.handle_missing_reply(
             io,
@@ -795,6 +808,7 @@ impl Terminal {
         if let Some(current) = self.current.as_mut().filter(|_| self.cluster && may_retry) {
             current.unreachable_nodes += 1;
             if current.unreachable_nodes < nodes {
+                self.has_timed_out = false;
                 let text = format!("-> {text}. Asking {}", self.address());
                 self.print(io.now_us(), TermKind::Redirect, text);
                 return self.connect(io);

@@ -181,7 +181,10 @@ impl Terminal {
         tool.replies_to_skip = 0;
         let event = match (tool.connected_to.take(), error) {
             (None, error) => Event::NotReached(error.strerror().to_string()),
-            (Some((ip, port)), NetError::TimedOut) => Event::Gone(format!("{NO_ANSWER} from {ip}:{port}")),
+            (Some((ip, port)), NetError::TimedOut) => {
+                self.has_timed_out = true;
+                Event::Gone(format!("{NO_ANSWER} from {ip}:{port}"))
+            }
             (Some(_), error) => Event::Gone(format!("Error: {}", lost_words(error))),
         };
         self.resume_tool(io, Some(event));

@@ -7,7 +7,7 @@ use crate::cost::Fix;
 use crate::sim::compat::action::Action;
 use crate::sim::drivers::timeline::Timeline;
 use crate::sim::model::Op;
-use crate::sim::model::ids::ClientId;
+use crate::sim::model::ids::{ClientId, NodeId};
 use crate::sim::model::life::Life;
 use crate::sim::model::op::Target;
 use crate::sim::world::{Progress, World};
@@ -90,8 +90,9 @@ struct SavedAnswer {
     terminal: u32,
     /// `None` if the reply had not arrived yet.
     answer: Option<Answer>,
+    has_timed_out: bool,
     /// The node that the terminal was connected to.
-    peer: Option<u32>,
+    peer: Option<NodeId>,
 }
 
 /// A user's terminals: one for each node, and one for the cluster.
@@ -103,7 +104,7 @@ pub struct Console {
     /// The last line's replies in terminals where a repeated command has followed it.
     replaced: Vec<SavedAnswer>,
     /// The nodes whose process a restart was stopping when the last line was sent.
-    restarting: Vec<u32>,
+    restarting: Vec<NodeId>,
     pub(crate) history: History,
 }
 
@@ -223,13 +224,13 @@ impl Console {
     pub(super) fn check_recipients(&self, world: &World) -> Result<(), String> {
         let mut recipients = self.last.iter().filter_map(|(whom, terminal)| {
             match (whom, self.replaced.iter().find(|saved| saved.terminal == *terminal)) {
-                (Whom::Node(name), _) => world.node_index(name),
+                (Whom::Node(name), _) => world.hosts.node_index(name),
                 (_, Some(saved)) => saved.peer,
                 (_, None) => peer_of(world, *terminal),
             }
         });
         let Some(node) = recipients.find(|node| self.restarting.contains(node)) else { return Ok(()) };
-        let name = &world.hosts.procs[node as usize].name;
+        let name = &world.hosts.procs[node].name;
         Err(format!("the command was sent to {name}'s old process; wait for its restart first"))
     }
 
@@ -241,6 +242,7 @@ impl Console {
             self.replaced.push(SavedAnswer {
                 terminal,
                 answer: answer_in(world, terminal),
+                has_timed_out: has_timed_out(world, terminal),
                 peer: peer_of(world, terminal),
             });
         }
@@ -316,6 +318,15 @@ impl Console {
         answers.collect::<Option<Vec<_>>>().filter(|all| !all.is_empty()).ok_or("there is no reply yet")
     }
 
+    /// Returns true if the last line has timed out in the terminal for `whom`.
+    pub(crate) fn has_timed_out(&self, world: &World, whom: &Whom) -> bool {
+        let Some(&(_, terminal)) = self.last.iter().find(|(own, _)| own == whom) else { return false };
+        match self.replaced.iter().find(|saved| saved.terminal == terminal) {
+            Some(saved) => saved.has_timed_out,
+            None => has_timed_out(world, terminal),
+        }
+    }
+
     /// Fails if the last reply has an error among its elements. `EXEC` succeeds even if all of its commands fail.
     pub(crate) fn check_nested_errors(&self, world: &World) -> Result<(), String> {
         for (_, id) in &self.last {
@@ -329,9 +340,9 @@ impl Console {
 }
 
 /// Returns the nodes whose process a restart is still stopping. Models 1 and 2 ignore that.
-fn restarting_nodes(world: &World) -> Vec<u32> {
+fn restarting_nodes(world: &World) -> Vec<NodeId> {
     let sees_restarts = world.deployment().cost_model.has(Fix::ChecksAfterRestart);
-    (0..)
+    NodeId::all()
         .zip(&*world.hosts.procs)
         .filter(|(_, process)| sees_restarts && process.restart.is_some() && process.life.has_process())
         .map(|(node, _)| node)
@@ -339,10 +350,14 @@ fn restarting_nodes(world: &World) -> Vec<u32> {
 }
 
 /// Returns the node that a terminal has reached, after any redirections.
-pub(super) fn peer_of(world: &World, terminal: u32) -> Option<u32> {
+pub(super) fn peer_of(world: &World, terminal: u32) -> Option<NodeId> {
     let address = world.terminal_address(terminal)?;
     let (host, port) = address.rsplit_once(':')?;
-    world.hosts.net.reach(host, port.parse().ok()?)
+    world.hosts.net.reach(host, port.parse().ok()?).map(NodeId)
+}
+
+fn has_timed_out(world: &World, terminal: u32) -> bool {
+    world.clients.terminal_of(ClientId(terminal)).is_some_and(|terminal| terminal.has_timed_out())
 }
 
 /// Returns the answer to a terminal's last line; `None` while it is waited for.

@@ -13,6 +13,7 @@ use crate::sentinel::view::{MasterView, Place};
 use crate::sim::drivers::scenario::expand;
 use crate::sim::model::Op;
 use crate::sim::model::fault::Link;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::op::{Channel, Target};
 use crate::sim::processes::named_masters::{self, SentinelMaster};
 use crate::sim::world::World;
@@ -95,9 +96,9 @@ pub enum Help {
 /// Returns the repairs for stuck Sentinels, each with its node and commands.
 fn for_sentinels(world: &World) -> Vec<(Help, String, String)> {
     let sentinel_views = named_masters::sentinel_views(&world.hosts.procs);
-    let name = |index: u32| world.name_of_host(index).to_owned();
+    let name = |node: NodeId| world.hosts.name_of(node).to_owned();
     let can_promote = |peer: &&SentinelMaster| {
-        let view = world.sentinel_belief(peer.sentinel, Some(&peer.view.name));
+        let view = world.hosts.sentinel_belief(peer.sentinel, Some(&peer.view.name));
         view.is_some_and(|view| view.replicas.iter().any(|replica| replica.unfit.is_none()))
     };
 
@@ -124,7 +125,7 @@ fn for_sentinels(world: &World) -> Vec<(Help, String, String)> {
             })),
             None => {
                 let master =
-                    latest.master.filter(|&master| world.node_at(master).is_some_and(Node::is_replica));
+                    latest.master.filter(|&master| world.hosts.node_at(master).is_some_and(Node::is_replica));
                 repairs.extend(
                     master.map(|master| (Help::NoGoodReplica, name(master), "REPLICAOF NO ONE".into())),
                 );
@@ -273,8 +274,8 @@ fn repairs_for_node(world: &World, index: usize) -> Vec<(Help, String, String)> 
         let named = named_masters::latest(&named_masters::sentinel_views(&world.hosts.procs))
             .find_map(|sentinel_view| sentinel_view.master);
         let master = named
-            .filter(|&master| master as usize != index)
-            .map_or("A1", |master| world.name_of_host(master));
+            .filter(|&master| master.index() != index)
+            .map_or("A1", |master| world.hosts.name_of(master));
         lines.push((Help::MasterMoved, format!("REPLICAOF $ip({master}) $port({master})")));
     } else if std::iter::successors(master_index(&index), master_index)
         .take(world.hosts.procs.len())

@@ -170,7 +170,7 @@ fn is_spare(world: &World, node: u32) -> bool {
             || server.cluster().map_or(other == node && !server.is_replica(), has_slots)
     };
     let is_needed_by_sentinel = |sentinel_view: &named_masters::SentinelMaster| {
-        sentinel_view.master == Some(node) || sentinel_view.view.failover.is_some()
+        sentinel_view.master == Some(NodeId(node)) || sentinel_view.view.failover.is_some()
     };
     let sentinels = world.first_setup().sentinels().count();
     let is_required_sentinel =

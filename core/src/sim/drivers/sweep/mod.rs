@@ -35,6 +35,7 @@ use crate::sim::drivers::scenario::expand;
 use crate::sim::drivers::scenario::released::Scenario;
 use crate::sim::model::Op;
 use crate::sim::model::fault::Scope;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::op::Target;
 use crate::sim::observers::check::linear::Staleness;
@@ -467,13 +468,13 @@ impl Case {
 fn has_fsync_hole(world: &World) -> bool {
     let Some(ledger) = world.ledger() else { return false };
     let is_unreadable = |process| refuses_to_start(process, "Bad file format reading the append only file");
-    let mut nodes = world.hosts.procs.iter().enumerate();
+    let mut nodes = NodeId::all().zip(&*world.hosts.procs);
     nodes.any(|(index, process)| is_unreadable(process) && ledger.saw_fsync_fail(index))
 }
 
 /// Whether a node refuses its AOF because a known defect left a MULTI open, and an unfinished rewrite then added a file.
 fn has_open_multi(world: &World) -> bool {
-    world.hosts.procs.iter().enumerate().any(|(index, process)| {
+    NodeId::all().zip(&*world.hosts.procs).any(|(index, process)| {
         refuses_to_start(process, "Fatal error: the truncated file is not the last file")
             && world.ledger().is_some_and(|it| it.saw_defect(index))
     })
@@ -494,7 +495,8 @@ fn has_torn_nodes_conf(world: &World) -> bool {
 fn follows_dropped_keys(world: &World, violation: &Violation) -> bool {
     // The text names the master that a replica differs from.
     let named = violation.text.split(' ').chain([violation.node.as_str()]);
-    let mut dropped_us = named.filter_map(|name| world.ledger()?.first_dropped_us(world.node_index(name)?));
+    let mut dropped_us =
+        named.filter_map(|name| world.ledger()?.first_dropped_us(world.hosts.node_index(name)?));
     matches!(violation.rule, Rule::ReplicaData | Rule::Reload)
         && dropped_us.any(|at_us| at_us <= violation.at_us)
 }

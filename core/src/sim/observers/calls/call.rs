@@ -6,6 +6,7 @@
 use crate::sim::clients::command::Command;
 use crate::sim::clients::signs::Outcome;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::NodeId;
 use crate::sim::observers::ledger::{Missed, WriteRef};
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
@@ -16,7 +17,7 @@ const ATTEMPTS_MAX: usize = 64;
 /// One attempt to send a call over a connection.
 #[derive(Clone, Debug)]
 pub(super) struct Attempt {
-    pub node: Option<u32>,
+    pub node: Option<NodeId>,
     /// Its connection, and the number of its last command there.
     pub place: (ConnRef, u64),
     pub began_us: u64,
@@ -29,7 +30,7 @@ pub(super) struct Attempt {
 }
 
 impl Attempt {
-    pub fn new(node: Option<u32>, place: (ConnRef, u64), at_us: u64, up: bool) -> Attempt {
+    pub fn new(node: Option<NodeId>, place: (ConnRef, u64), at_us: u64, up: bool) -> Attempt {
         let sent_us = up.then_some(at_us);
         Attempt {
             node,
@@ -98,7 +99,7 @@ pub struct Call {
     pub(crate) command: Command,
     pub(super) attempts: SmallVec<[Attempt; 1]>,
     /// The node that answered the last call for the same slot before it.
-    pub(super) likely_node: Option<u32>,
+    pub(super) likely_node: Option<NodeId>,
     pub(super) missed: Option<Box<Missed>>,
 }
 
@@ -146,7 +147,7 @@ impl Call {
     }
 
     /// Returns the node of its last attempt.
-    pub(crate) fn last_node(&self) -> Option<u32> {
+    pub(crate) fn last_node(&self) -> Option<NodeId> {
         self.attempts.last()?.node
     }
 

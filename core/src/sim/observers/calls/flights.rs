@@ -16,6 +16,7 @@ use super::{CallRecorder, Calls};
 use crate::sim::clients::command::keys_read;
 use crate::sim::clients::signs::Outcome;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::NodeId;
 use crate::sim::observers::ledger::{Ledger, Missed, Scope, WriteRef};
 use std::ops::RangeInclusive;
 use std::rc::Rc;
@@ -83,7 +84,7 @@ impl CallRecorder<'_> {
     }
 
     /// Checks what a command may miss besides the writes of its first key.
-    pub(super) fn check_other_reads(&mut self, place: Place, node: u32, db: usize, args: &[Vec<u8>]) {
+    pub(super) fn check_other_reads(&mut self, place: Place, node: NodeId, db: usize, args: &[Vec<u8>]) {
         let Some(keys) = keys_read(args) else { return };
         let missed = match &keys[..] {
             [] => self.ledger.missed(node, Scope::All),
@@ -173,7 +174,7 @@ impl Calls {
 
     /// Rechecks a connection's suspect reads when the node outputs replies.
     #[inline]
-    pub fn answers(&mut self, ledger: &Ledger, node: u32, conn: ConnRef) {
+    pub fn answers(&mut self, ledger: &Ledger, node: NodeId, conn: ConnRef) {
         let places = (conn, 0)..=(conn, u64::MAX);
         if !self.flights.reads.is_empty() && self.flights.reads.range(places.clone()).next().is_some() {
             for (_, read) in Rc::make_mut(&mut self.flights.reads).range_mut(places) {

@@ -16,6 +16,7 @@ use super::report::Tally;
 use super::retries::Retries;
 use crate::sim::clients::command::{Command, shortened};
 use crate::sim::clients::signs::{Outcome, SLOW_US};
+use crate::sim::model::ids::NodeId;
 use crate::sim::observers::ledger::{Missed, WriteRef};
 use crate::sim::support::chunks::Chunks;
 use smallvec::SmallVec;
@@ -63,7 +64,7 @@ pub(super) struct Log {
     /// The numbers of the failed writes that the code has not repeated yet, by line and likeness.
     failed: OrdMap<(u32, u64), u64>,
     /// The node that answered last, by (slot, whether the command writes).
-    served_by: OrdMap<(Option<u16>, bool), u32>,
+    served_by: OrdMap<(Option<u16>, bool), NodeId>,
 }
 
 /// How completely a client's reads could be checked for staleness.

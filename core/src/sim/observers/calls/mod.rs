@@ -33,6 +33,7 @@ pub use steps::{Step, Waits};
 use crate::sim::clients::client::Clients;
 use crate::sim::clients::signs::Sign;
 use crate::sim::machines::net::Net;
+use crate::sim::model::ids::NodeId;
 use crate::sim::observers::ledger::Ledger;
 use crate::sim::observers::watch::Watch;
 use crate::sim::processes::hosts::Hosts;
@@ -97,7 +98,7 @@ impl CallRecorder<'_> {
             Sign::Closed { conn, error } => wire.closed(self, conn, error),
             Sign::Tried { id, at_us, host, port, conn, up, requests } => {
                 let Some(number) = self.log.number_of(id) else { return };
-                let node = self.net.reach(&host, port);
+                let node = self.net.reach(&host, port).map(NodeId);
                 self.try_call(
                     number,
                     call::Attempt::new(node, (conn, *requests.end()), at_us, up),

@@ -9,6 +9,7 @@ use super::log::{Log, Reads};
 use super::wire::Wire;
 use crate::host::NetError;
 use crate::sim::clients::client::{Clients, Kind};
+use crate::sim::model::ids::NodeId;
 use crate::sim::observers::ledger::{Cause, Risk, Status, Verdicts, WriteRef};
 use crate::sim::observers::watch::Watch;
 use crate::sim::processes::hosts::Hosts;
@@ -190,7 +191,7 @@ impl<'a> Report<'a> {
     }
 
     /// Returns the node of a call's last connection, and when and why that connection closed, if it did.
-    pub(crate) fn closing(&self, call: &Call) -> Option<(u32, u64, Option<NetError>)> {
+    pub(crate) fn closing(&self, call: &Call) -> Option<(NodeId, u64, Option<NetError>)> {
         let last = call.attempts.last()?;
         let &(_, at_us, error) = self.wire.closings.iter().find(|(conn, ..)| *conn == last.place.0)?;
         Some((last.node?, at_us, error))
@@ -263,7 +264,7 @@ impl<'a> Report<'a> {
     pub fn stale(&self, call: &Call) -> Option<Stale> {
         let missed = call.missed.as_deref()?;
         let last = call.attempts.last()?;
-        let name = |node: u32| Some(self.hosts.procs.get(node as usize)?.name.clone());
+        let name = |node: NodeId| Some(self.hosts.procs.get(node.index())?.name.clone());
         let entry = self.log.index_of_write(missed.newest).and_then(|at| self.log.writes.get(at));
         Some(Stale {
             read_on: name(last.node?)?,

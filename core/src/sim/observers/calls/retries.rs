@@ -86,7 +86,7 @@ impl Call {
         let is_in_flight = |attempt: &&Attempt| {
             attempt.outcome == Outcome::Pending
                 || hosts.net.way(attempt.place.0).is_some_and(|way| way.is_moving)
-                || attempt.node.and_then(|node| hosts.procs.get(node as usize)).is_some_and(is_frozen)
+                || attempt.node.and_then(|node| hosts.procs.get(node.index())).is_some_and(is_frozen)
         };
         let is_undecided = |attempt: &&Attempt| {
             attempt.write.is_none() && !attempt.outcome.is_reply() && !self.command.publishes

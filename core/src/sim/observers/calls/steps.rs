@@ -12,6 +12,7 @@ use super::call::{Attempt, Call};
 use super::report::Report;
 use super::wire::Dial;
 use crate::sim::clients::signs::Outcome;
+use crate::sim::model::ids::NodeId;
 use serde::{Deserialize, Serialize};
 
 /// The maximum number of connection attempts reported per pause. The rest of the pause counts as queue time.
@@ -48,18 +49,18 @@ pub struct Step {
 }
 
 impl Report<'_> {
-    fn name(&self, node: Option<u32>, otherwise: &str) -> String {
-        node.and_then(|node| self.hosts.net.hosts.get(node as usize))
+    fn name(&self, node: Option<NodeId>, otherwise: &str) -> String {
+        node.and_then(|node| self.hosts.net.hosts.get(node.index()))
             .map_or(otherwise, |host| &host.name)
             .to_owned()
     }
 
     /// Returns the target of a redirection. An empty host means the host of the node that sent it.
-    fn target(&self, attempt: &Attempt) -> Option<u32> {
+    fn target(&self, attempt: &Attempt) -> Option<NodeId> {
         let (Outcome::Moved(address) | Outcome::Asked(address)) = &attempt.outcome else { return None };
         let (host, port) = address.rsplit_once(':')?;
-        let own = attempt.node.and_then(|node| self.hosts.net.hosts.get(node as usize));
-        self.hosts.net.reach(if host.is_empty() { &own?.ip } else { host }, port.parse().ok()?)
+        let own = attempt.node.and_then(|node| self.hosts.net.hosts.get(node.index()));
+        self.hosts.net.reach(if host.is_empty() { &own?.ip } else { host }, port.parse().ok()?).map(NodeId)
     }
 
     /// All steps of a call, in order.
@@ -123,7 +124,7 @@ impl Report<'_> {
         &self,
         steps: &mut Vec<Step>,
         (from_us, to_us): (u64, u64),
-        nodes: [Option<u32>; 2],
+        nodes: [Option<NodeId>; 2],
         final_outcome: Outcome,
     ) {
         if from_us >= to_us {

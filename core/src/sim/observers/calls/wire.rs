@@ -25,6 +25,7 @@ use crate::resp::{Decoder, Value, split_requests};
 use crate::sim::clients::command::{Command, likeness, text_of};
 use crate::sim::clients::signs::Outcome;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::NodeId;
 use crate::sim::support::chunks::Chunks;
 use crate::store::num::parse_i64;
 use std::collections::VecDeque;
@@ -40,7 +41,7 @@ const PENDING_MAX: usize = 100_000;
 /// An attempt to connect, from its first packet until the connection can carry calls.
 #[derive(Clone, Debug)]
 pub(super) struct Dial {
-    pub node: Option<u32>,
+    pub node: Option<NodeId>,
     pub address: String,
     pub began_us: u64,
     /// When the connection came up. The library may still wait for the reply to a first command of its own.
@@ -221,7 +222,7 @@ impl Wire {
 
     pub fn open(&mut self, recorder: &CallRecorder<'_>, conn: ConnRef, host: &str, port: u16) {
         let dial = Dial {
-            node: recorder.net.reach(host, port),
+            node: recorder.net.reach(host, port).map(NodeId),
             address: crate::sim::clients::command::shortened(&format!("{host}:{port}")),
             began_us: recorder.now_us,
             up_us: None,

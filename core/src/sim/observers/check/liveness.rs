@@ -1,6 +1,7 @@
 //! Checks that a cluster recovers in time once no fault is active.
 
 use crate::node::Node;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::processes::named_masters::disagreement;
 use crate::sim::processes::process::Process;
@@ -47,8 +48,11 @@ fn trouble_of(process: &Process, node: Option<&Node>) -> Option<String> {
     None
 }
 
-pub(crate) fn first_trouble<'a>(procs: &[Process], node: impl Fn(u32) -> Option<&'a Node>) -> Option<String> {
-    let own = (0..).zip(procs).find_map(|(index, process)| trouble_of(process, node(index)));
+pub(crate) fn first_trouble<'a>(
+    procs: &[Process],
+    node: impl Fn(NodeId) -> Option<&'a Node>,
+) -> Option<String> {
+    let own = NodeId::all().zip(procs).find_map(|(index, process)| trouble_of(process, node(index)));
     own.or_else(|| disagreement(procs, node))
 }
 
@@ -73,7 +77,7 @@ impl Watchdog {
         within_us: u64,
         calm: bool,
         procs: &[Process],
-        index: u32,
+        index: NodeId,
         node: &Node,
     ) -> Option<String> {
         if !calm
@@ -89,7 +93,7 @@ impl Watchdog {
             return None;
         }
         self.look_at_us = now_us + LOOK_PERIOD_US;
-        let first = first_trouble(procs, |i| if i == index { Some(node) } else { procs[i as usize].node() })?;
+        let first = first_trouble(procs, |i| if i == index { Some(node) } else { procs[i].node() })?;
         self.reported = true;
         Some(format!("{} s after the last fault: {first}", (now_us - since) / 1_000_000))
     }

@@ -74,6 +74,7 @@ use crate::persist::aof::AofState;
 use crate::sentinel::view::Place;
 use crate::sim::machines::disk::{Completion, Disk};
 use crate::sim::machines::trace::{BusKind, has_light_header};
+use crate::sim::model::ids::{NodeId, index_by};
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::process::Process;
 use crate::store::digest::dataset_digest;
@@ -191,8 +192,22 @@ struct NodeHistory {
     synced: OrdMap<u32, u64>,
 }
 
-/// A node and the slots that it claims, as ranges.
-type Claim = (u32, Vec<(u16, u16)>);
+index_by!(NodeId, NodeHistory);
+
+/// A master's claim to some slots.
+#[derive(Clone, Debug)]
+struct Claim {
+    master: NodeId,
+    /// Inclusive ranges.
+    slots: Vec<(u16, u16)>,
+}
+
+/// The part of an AOF that must be durable before a reply may leave.
+#[derive(Clone, Copy, Debug)]
+struct AofPrefix {
+    inode: u32,
+    len: u64,
+}
 
 /// Watches every turn of every Redis server and Sentinel, and keeps the violations that it finds.
 #[derive(Clone, Debug, Default)]
@@ -205,10 +220,9 @@ pub struct Checker {
     /// The masters' slot claims, by config epoch.
     claims: OrdMap<u64, Vec<Claim>>,
     /// The voters, by epoch and candidate.
-    votes: OrdMap<(u64, u32), Vec<u32>>,
-    /// Replies that must wait for an fsync. Maps (node, connection) to (the AOF's inode, the length that
-    /// must be synced).
-    awaiting_fsync: OrdMap<(u32, u64), (u32, u64)>,
+    votes: OrdMap<(u64, NodeId), Vec<NodeId>>,
+    /// Replies that must wait for an fsync. The key is the node and its ID for the connection.
+    awaiting_fsync: OrdMap<(NodeId, u64), AofPrefix>,
     liveness: liveness::Watchdog,
     sentinels: sentinels::Sentinels,
     /// The virtual time in microseconds, and the last trace record.
@@ -239,10 +253,10 @@ impl Checker {
         self.count
     }
 
-    fn report_violation(&mut self, rule: Rule, procs: &[Process], index: u32, text: String) {
+    fn report_violation(&mut self, rule: Rule, procs: &[Process], index: NodeId, text: String) {
         self.count += 1;
         // A violation tends to repeat on every turn, so limit the reports per rule and node.
-        let node = procs.get(index as usize).map(|p| p.name.clone()).unwrap_or_default();
+        let node = procs.get(index.index()).map(|p| p.name.clone()).unwrap_or_default();
         let repeated = self.violations.iter().filter(|v| v.rule == rule && v.node == node).count() >= 10;
         if self.violations.len() < VIOLATIONS_MAX && !repeated {
             let (at_us, record) = self.now;
@@ -250,7 +264,7 @@ impl Checker {
         }
     }
 
-    pub(crate) fn sentinel_started(&mut self, index: u32) {
+    pub(crate) fn sentinel_started(&mut self, index: NodeId) {
         self.sentinels.started(index);
     }
 
@@ -258,7 +272,7 @@ impl Checker {
     /// predates the checker.
     pub(crate) fn sentinel_input(
         &mut self,
-        index: u32,
+        index: NodeId,
         now_ms: i64,
         input: &Input,
         peer: impl Fn(ConnId) -> Option<Place>,
@@ -269,7 +283,7 @@ impl Checker {
     pub(crate) fn sentinel_output(
         &mut self,
         procs: &[Process],
-        index: u32,
+        index: NodeId,
         now_ms: i64,
         node: &Node,
         output: &Output,
@@ -285,15 +299,15 @@ impl Checker {
     }
 
     /// Records an outside change to a node's disk.
-    pub(crate) fn disk_changed(&mut self, index: u32) {
+    pub(crate) fn disk_changed(&mut self, index: NodeId) {
         self.sentinels.disk_changed(index);
     }
 
     /// Resets the per-process state when a node starts.
-    pub(crate) fn started(&mut self, index: u32) {
+    pub(crate) fn started(&mut self, index: NodeId) {
         // After an instant restart, no turn has seen that the process was down.
         self.liveness = Default::default();
-        let history = &mut self.nodes[index as usize];
+        let history = &mut self.nodes[index];
         history.epochs = None;
         history.replication_position = None;
         history.candidate = None;
@@ -305,8 +319,8 @@ impl Checker {
     }
 
     /// Records a node's event, and checks it if it is a vote or a promotion.
-    pub(crate) fn event(&mut self, procs: &[Process], index: u32, node: &Node, event: &Event) {
-        let history = &mut self.nodes[index as usize];
+    pub(crate) fn event(&mut self, procs: &[Process], index: NodeId, node: &Node, event: &Event) {
+        let history = &mut self.nodes[index];
         match event {
             Event::Candidate { epoch, .. } => history.candidate = Some(*epoch),
             Event::VoteReceived { epoch, voter, votes, .. } => {
@@ -340,7 +354,7 @@ impl Checker {
     }
 
     /// Checks the election of a replica that has just been promoted.
-    fn check_election(&mut self, procs: &[Process], index: u32, node: &Node, asked: u64, epoch: u64) {
+    fn check_election(&mut self, procs: &[Process], index: NodeId, node: &Node, asked: u64, epoch: u64) {
         if epoch < asked {
             let text = format!("it took over under config epoch {epoch} after an election for {asked}");
             self.report_violation(Rule::Election, procs, index, text);
@@ -354,11 +368,11 @@ impl Checker {
         // Count only the votes that the voter was seen to send to this node. A late vote from an earlier epoch
         // counts too, as the module comment explains.
         let sent = |since: u64, voter: &String| {
-            let of_epochs = self.votes.range((since, 0)..=(asked, u32::MAX));
+            let of_epochs = self.votes.range((since, NodeId::MIN)..=(asked, NodeId::MAX));
             let mut voters = of_epochs.filter(|((_, to), _)| *to == index).flat_map(|(_, voters)| voters);
-            voters.any(|&node| self.nodes[node as usize].id.as_ref() == Some(voter))
+            voters.any(|&node| self.nodes[node].id.as_ref() == Some(voter))
         };
-        let counted = &self.nodes[index as usize].counted;
+        let counted = &self.nodes[index].counted;
         let votes = counted.iter().filter(|(since, voter)| sent(*since, voter)).count();
         let needed = node.cluster().map_or(0, |cluster| cluster.masters() / 2 + 1) as usize;
         if votes < needed {
@@ -369,35 +383,37 @@ impl Checker {
     }
 
     /// Records that the reply to a write must wait for an fsync, if the configuration promises that.
-    pub(crate) fn executed(&mut self, index: u32, node: &Node, disk: &Disk, executed: &Executed) {
+    pub(crate) fn executed(&mut self, index: NodeId, node: &Node, disk: &Disk, executed: &Executed) {
         let config = node.config();
         let promised = config.appendfsync == AppendFsync::Always
             && node.aof_state() == AofState::On
             && !(config.no_appendfsync_on_rewrite && node.snapshot_running());
         if promised
             && let Some(path) = node.aof_tail_path()
-            && let Some(file) = disk.inode(path, false)
+            && let Some(inode) = disk.inode(path, false)
         {
-            self.awaiting_fsync.insert((index, executed.conn), (file, executed.aof_end));
+            self.awaiting_fsync.insert((index, executed.conn), AofPrefix { inode, len: executed.aof_end });
         }
     }
 
     /// Records how much of a file an fsync has made durable.
-    pub(crate) fn disk_done(&mut self, index: u32, disk: &Disk, done: &Completion) {
+    pub(crate) fn disk_done(&mut self, index: NodeId, disk: &Disk, done: &Completion) {
         self.sentinels.disk_done(index, done.op, done.result.is_ok());
         if done.op == "fsync"
             && done.result.is_ok()
             && let Some(file) = disk.inode(&done.path, false)
         {
-            self.nodes[index as usize].synced.insert(file, disk.cache_len(file));
+            self.nodes[index].synced.insert(file, disk.cache_len(file));
         }
     }
 
     /// Checks that a reply follows its fsync. This runs when the node outputs the reply: by the time it
     /// leaves, the node may have executed the client's next write.
-    pub(crate) fn answered(&mut self, procs: &[Process], index: u32, conn: ConnId) {
-        let Some((file, end)) = self.awaiting_fsync.remove(&(index, conn.0)) else { return };
-        let synced = self.nodes[index as usize].synced.get(&file).copied().unwrap_or(0);
+    pub(crate) fn answered(&mut self, procs: &[Process], index: NodeId, conn: ConnId) {
+        let Some(AofPrefix { inode, len: end }) = self.awaiting_fsync.remove(&(index, conn.0)) else {
+            return;
+        };
+        let synced = self.nodes[index].synced.get(&inode).copied().unwrap_or(0);
         if synced < end {
             let text = format!(
                 "a reply under appendfsync always left when {synced} bytes of the append-only file were synced; \
@@ -408,13 +424,13 @@ impl Checker {
     }
 
     /// Checks bytes that a node sends to the host `to`: bus messages, and a replica's ACKs.
-    pub(crate) fn sent(&mut self, procs: &[Process], index: u32, to: u32, bytes: &[u8]) {
+    pub(crate) fn sent(&mut self, procs: &[Process], index: NodeId, to: NodeId, bytes: &[u8]) {
         if BusKind::of(bytes).is_some() {
             self.check_bus(procs, index, to, bytes);
         } else if bytes.starts_with(b"*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n") {
             let text = String::from_utf8_lossy(&bytes[b"*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n".len()..]);
             let acknowledged = text.split("\r\n").nth(1).and_then(|number| number.parse::<i64>().ok());
-            let has = procs[index as usize].node().map(|node| node.replication().offset);
+            let has = procs[index].node().map(|node| node.replication().offset);
             if let (Some(acknowledged), Some(has)) = (acknowledged, has)
                 && acknowledged > has
             {
@@ -425,7 +441,7 @@ impl Checker {
     }
 
     /// Records the epochs and votes in outgoing bus messages, and checks that no vote is sent twice.
-    fn check_bus(&mut self, procs: &[Process], index: u32, to: u32, mut bytes: &[u8]) {
+    fn check_bus(&mut self, procs: &[Process], index: NodeId, to: NodeId, mut bytes: &[u8]) {
         let read_u64 = |bytes: &[u8], at: usize| {
             bytes.get(at..at + 8).and_then(|b| b.try_into().ok()).map_or(0, u64::from_be_bytes)
         };
@@ -442,7 +458,7 @@ impl Checker {
 
             let current = read_u64(bytes, CURRENT_EPOCH_OFFSET);
             let config = read_u64(bytes, CONFIG_EPOCH_OFFSET);
-            let history = &mut self.nodes[index as usize];
+            let history = &mut self.nodes[index];
             if history.elected_epoch != 0 && config == history.elected_epoch {
                 history.announced = history.announced.max(config);
             }
@@ -472,9 +488,9 @@ impl Checker {
     pub(crate) fn turn(
         &mut self,
         procs: &[Process],
-        index: u32,
+        index: NodeId,
         node: &Node,
-        master: Option<u32>,
+        master: Option<NodeId>,
         calm: bool,
     ) {
         if self.checks.always {
@@ -493,14 +509,14 @@ impl Checker {
     }
 
     /// Checks the rules about IDs, epochs, votes and slot owners.
-    fn check_cluster(&mut self, procs: &[Process], index: u32, node: &Node) {
+    fn check_cluster(&mut self, procs: &[Process], index: NodeId, node: &Node) {
         let Some(cluster) = node.cluster() else { return };
-        let starts = procs[index as usize].starts;
+        let starts = procs[index].starts;
         let me = cluster.myself();
         let current_epoch = cluster.current_epoch();
         let config_epoch = me.config_epoch;
         let epochs = (current_epoch, config_epoch);
-        let history = &mut self.nodes[index as usize];
+        let history = &mut self.nodes[index];
         let mut found: Vec<(Rule, String)> = Vec::new();
 
         // After a restart, the node must remember the votes and epochs that it has sent. CLUSTER RESET HARD
@@ -535,15 +551,16 @@ impl Checker {
                 history.epochs = None;
                 history.votes.clear();
                 history.id = Some(id.clone());
-                let twin = (0u32..).zip(&self.nodes).find(|(i, n)| *i != index && n.id.as_ref() == Some(&id));
+                let twin =
+                    NodeId::all().zip(&self.nodes).find(|(i, n)| *i != index && n.id.as_ref() == Some(&id));
                 if let Some((twin, _)) = twin {
-                    let other = procs.get(twin as usize).map_or("?", |p| p.name.as_str());
+                    let other = procs.get(twin.index()).map_or("?", |p| p.name.as_str());
                     found.push((Rule::Ids, format!("it has the ID of {other}, {id}")));
                 }
             }
         }
 
-        let history = &mut self.nodes[index as usize];
+        let history = &mut self.nodes[index];
         if let Some(before) = history.epochs.replace(epochs)
             && (current_epoch < before.0 || config_epoch < before.1)
         {
@@ -561,18 +578,18 @@ impl Checker {
                 })
             };
 
-            for (other, slots) in claims.iter().filter(|claim| claim.0 != index) {
+            for Claim { master: other, slots } in claims.iter().filter(|claim| claim.master != index) {
                 if let Some(slot) = overlap(slots) {
-                    let name = procs.get(*other as usize).map_or("?", |p| p.name.as_str());
+                    let name = procs.get(other.index()).map_or("?", |p| p.name.as_str());
                     let text =
                         format!("it claims slot {slot} under config epoch {config_epoch}, and so did {name}");
                     found.push((Rule::SlotOwner, text));
                 }
             }
 
-            match claims.iter_mut().find(|claim| claim.0 == index) {
-                Some(claim) => claim.1 = claimed,
-                None => claims.push((index, claimed)),
+            match claims.iter_mut().find(|claim| claim.master == index) {
+                Some(claim) => claim.slots = claimed,
+                None => claims.push(Claim { master: index, slots: claimed }),
             }
             if self.claims.len() > CLAIMS_MAX {
                 self.claims.pop_first();
@@ -585,8 +602,8 @@ impl Checker {
     }
 
     /// Checks that the node's offset has not decreased, and that no replica has acknowledged more than it.
-    fn check_offsets(&mut self, procs: &[Process], index: u32, node: &Node) {
-        let history = &mut self.nodes[index as usize];
+    fn check_offsets(&mut self, procs: &[Process], index: NodeId, node: &Node) {
+        let history = &mut self.nodes[index];
         let repl = node.replication();
         let resynced = std::mem::take(&mut history.resynced);
         // The previous offset, if the history is the same. This runs on every turn, so compare pointers first.
@@ -620,15 +637,15 @@ impl Checker {
     }
 
     /// Checks the sampled rules, if they are due.
-    fn check_data(&mut self, procs: &[Process], index: u32, node: &Node, master: Option<u32>) {
+    fn check_data(&mut self, procs: &[Process], index: NodeId, node: &Node, master: Option<NodeId>) {
         let now = self.now.0;
         let Checks { digest_period_us, reload_period_us, .. } = self.checks;
-        let history = &self.nodes[index as usize];
+        let history = &self.nodes[index];
         if digest_period_us > 0 && now >= history.digest_at_us && node.replication().link_up() {
             match replica_differs(procs, index, node, master) {
                 None => {}
                 Some(difference) => {
-                    self.nodes[index as usize].digest_at_us = now + digest_period_us;
+                    self.nodes[index].digest_at_us = now + digest_period_us;
                     if let Some(text) = difference {
                         self.report_violation(Rule::ReplicaData, procs, index, text);
                     }
@@ -636,32 +653,31 @@ impl Checker {
             }
         }
 
-        let history = &mut self.nodes[index as usize];
+        let history = &mut self.nodes[index];
         let saved =
             std::mem::take(&mut history.saved) && node.unsaved_changes() == 0 && !node.config().appendonly;
         let due = reload_period_us > 0 && now >= history.reload_at_us && node.is_aof_settled();
         if reload_period_us > 0 && (due || saved) {
             history.reload_at_us = now + reload_period_us;
-            if let Some(text) = reload_differs(&procs[index as usize], node, now) {
+            if let Some(text) = reload_differs(&procs[index], node, now) {
                 self.report_violation(Rule::Reload, procs, index, text);
             }
         }
     }
 
     /// Runs the sampled checks immediately, on every node that is ready for them.
-    pub(crate) fn now(&mut self, procs: &[Process], masters: &[Option<u32>]) {
-        for (index, process) in procs.iter().enumerate() {
+    pub(crate) fn now(&mut self, procs: &[Process], masters: &[Option<NodeId>]) {
+        for (index, process) in NodeId::all().zip(procs) {
             let Some(node) = process.node().filter(|node| !node.loading()) else { continue };
-            let number = index as u32;
             if node.replication().link_up()
-                && let Some(Some(text)) = replica_differs(procs, number, node, masters[index])
+                && let Some(Some(text)) = replica_differs(procs, index, node, masters[index.index()])
             {
-                self.report_violation(Rule::ReplicaData, procs, number, text);
+                self.report_violation(Rule::ReplicaData, procs, index, text);
             }
             if node.is_aof_settled()
                 && let Some(text) = reload_differs(process, node, self.now.0)
             {
-                self.report_violation(Rule::Reload, procs, number, text);
+                self.report_violation(Rule::Reload, procs, index, text);
             }
         }
     }
@@ -671,12 +687,12 @@ impl Checker {
 /// if it differs. Returns `None` if they are not at one offset of one history, or the replica is writable.
 fn replica_differs(
     procs: &[Process],
-    index: u32,
+    index: NodeId,
     node: &Node,
-    master: Option<u32>,
+    master: Option<NodeId>,
 ) -> Option<Option<String>> {
     let master = master.filter(|&master| master != index)?;
-    let master_process = procs.get(master as usize)?;
+    let master_process = procs.get(master.index())?;
     // A master that is itself a replica and has failed to load a snapshot is empty, but keeps its ID and offset. It has dropped its backlog
     // and its replicas (`replicationAttachToNewMaster`), which a replica behind a partition does not know yet.
     let has_history =

@@ -16,6 +16,7 @@ use crate::resp::{Decoder, Value};
 use crate::sentinel::Sentinel;
 use crate::sentinel::view::{MasterView, Place};
 use crate::sim::machines::trace::vote_of;
+use crate::sim::model::ids::NodeId;
 use vitrine_collections::{OrdMap, OrdSet};
 
 /// How many elections are remembered.
@@ -32,14 +33,14 @@ type BrokenRule = (Rule, String);
 
 #[derive(Clone, Debug)]
 struct Vote {
-    voter: u32,
+    voter: NodeId,
     candidate_id: String,
 }
 
 /// A Sentinel that has won an election.
 #[derive(Clone, Debug)]
 struct Leader {
-    node: u32,
+    node: NodeId,
     votes_needed: usize,
 }
 
@@ -99,7 +100,7 @@ struct SentinelHistory {
 /// The checker's state for all Sentinels.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sentinels {
-    by_node: OrdMap<u32, SentinelHistory>,
+    by_node: OrdMap<NodeId, SentinelHistory>,
     /// By epoch and master name.
     ballots: OrdMap<(u64, String), Ballot>,
 }
@@ -107,7 +108,7 @@ pub(super) struct Sentinels {
 impl Sentinels {
     /// Records a Sentinel's start. It remembers only saved votes. An unsaved vote was never sent, unless the
     /// disk failed or was changed.
-    pub fn started(&mut self, index: u32) {
+    pub fn started(&mut self, index: NodeId) {
         let history = self.by_node.entry(index).or_default();
         if history.has_lost_file {
             history.saved.clear();
@@ -130,7 +131,7 @@ impl Sentinels {
     }
 
     /// Records a completed disk operation. Syncing the directory is the last step of saving sentinel.conf.
-    pub fn disk_done(&mut self, index: u32, op: &str, is_ok: bool) {
+    pub fn disk_done(&mut self, index: NodeId, op: &str, is_ok: bool) {
         let Some(history) = self.by_node.get_mut(&index) else { return };
         if !is_ok {
             history.could_not_save = true;
@@ -141,7 +142,7 @@ impl Sentinels {
         }
     }
 
-    pub fn disk_changed(&mut self, index: u32) {
+    pub fn disk_changed(&mut self, index: NodeId) {
         if let Some(history) = self.by_node.get_mut(&index) {
             history.has_lost_file = true;
         }
@@ -149,7 +150,13 @@ impl Sentinels {
 
     /// Decodes the replies that a Sentinel receives. `peer` returns the address of a connection that
     /// predates the checker.
-    pub fn input(&mut self, index: u32, now_ms: i64, input: &Input, peer: impl Fn(ConnId) -> Option<Place>) {
+    pub fn input(
+        &mut self,
+        index: NodeId,
+        now_ms: i64,
+        input: &Input,
+        peer: impl Fn(ConnId) -> Option<Place>,
+    ) {
         let process = &mut self.by_node.entry(index).or_default().process;
         match input {
             Input::Received { conn, bytes } => {
@@ -174,7 +181,7 @@ impl Sentinels {
     }
 
     /// Tracks the connections that a Sentinel opens and closes.
-    pub fn connection(&mut self, index: u32, now_ms: i64, output: &Output) {
+    pub fn connection(&mut self, index: NodeId, now_ms: i64, output: &Output) {
         let process = &mut self.by_node.entry(index).or_default().process;
         match output {
             Output::Connect { conn, host, port } => process.connected(*conn, (host.clone(), *port), now_ms),
@@ -189,7 +196,7 @@ impl Sentinels {
     /// Sentinels in the simulation.
     pub fn event(
         &mut self,
-        index: u32,
+        index: NodeId,
         now_ms: i64,
         machine: &Sentinel,
         event: &SentinelEvent,
@@ -244,7 +251,7 @@ impl Sentinels {
     }
 
     /// Records a vote, and checks that its epoch is greater than that of the Sentinel's previous vote.
-    fn vote(&mut self, index: u32, event: &SentinelEvent) -> Option<BrokenRule> {
+    fn vote(&mut self, index: NodeId, event: &SentinelEvent) -> Option<BrokenRule> {
         let (candidate, epoch) = vote_of(event)?;
         self.ballots
             .entry((epoch, event.master.clone()))
@@ -264,7 +271,7 @@ impl Sentinels {
     /// that case, a rival may also win `epoch`.
     fn elected(
         &mut self,
-        (index, id): (u32, &str),
+        (index, id): (NodeId, &str),
         view: &MasterView,
         (epoch, counted_in): (u64, u64),
         sentinel_count: usize,
@@ -272,7 +279,7 @@ impl Sentinels {
         let voters = |epoch: u64| {
             let votes =
                 self.ballots.get(&(epoch, view.name.clone())).into_iter().flat_map(|ballot| &ballot.votes);
-            votes.filter(|vote| vote.candidate_id == id).map(|vote| vote.voter).collect::<OrdSet<u32>>()
+            votes.filter(|vote| vote.candidate_id == id).map(|vote| vote.voter).collect::<OrdSet<NodeId>>()
         };
         let votes = voters(counted_in).iter().filter(|&&voter| voter != index).count()
             + usize::from(voters(epoch).contains(&index));

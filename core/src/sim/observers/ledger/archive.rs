@@ -7,6 +7,7 @@
 use super::cause::{Cause, Found};
 use super::holding::{LineId, Pos};
 use super::lines::{Detail, Write};
+use crate::sim::model::ids::NodeId;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
 
@@ -19,9 +20,9 @@ pub(super) const LISTED_MAX: usize = 32;
 #[derive(Clone, Debug)]
 pub(super) struct Gone {
     /// The node that executed them.
-    pub node: u32,
+    pub node: NodeId,
     /// Their owner at the time of the fold.
-    pub owner: Option<u32>,
+    pub owner: Option<NodeId>,
     pub cause: Cause,
     /// The number of losses merged into this entry.
     pub losses: u64,
@@ -33,7 +34,7 @@ pub(super) struct Gone {
 
 impl Gone {
     /// Returns true if this entry is the loss of `node`'s writes to `cause`.
-    pub fn is(&self, node: u32, cause: &Cause) -> bool {
+    pub fn is(&self, node: NodeId, cause: &Cause) -> bool {
         (self.node, self.cause.kind, self.cause.at_us) == (node, cause.kind, cause.at_us)
     }
 
@@ -102,7 +103,7 @@ impl Archive {
     }
 
     /// Returns the loss that covers the writes that `node` executed at `at_us`.
-    pub fn loss_at(&self, node: u32, at_us: u64) -> Option<&Gone> {
+    pub fn loss_at(&self, node: NodeId, at_us: u64) -> Option<&Gone> {
         let has = |gone: &&Gone| gone.node == node && (gone.first_us..=gone.last_us).contains(&at_us);
         self.gone.iter().map(Rc::as_ref).rfind(has)
     }
@@ -122,7 +123,16 @@ mod tests {
             let first_us = at_us;
             let last_us = at_us;
             let listed = Vec::new();
-            archive.add(Gone { node: 0, owner: None, cause, losses: 1, count: 3, first_us, last_us, listed });
+            archive.add(Gone {
+                node: NodeId(0),
+                owner: None,
+                cause,
+                losses: 1,
+                count: 3,
+                first_us,
+                last_us,
+                listed,
+            });
         }
         archive.thin(4);
         assert_eq!(archive.gone.iter().map(|gone| gone.count).collect::<Vec<_>>(), [12, 12, 3, 3]);
@@ -130,6 +140,6 @@ mod tests {
             archive.gone[0].told().text,
             "4 older losses of the same kind, combined. In the first, A1 failed at 0"
         );
-        assert_eq!(archive.loss_at(0, 9).unwrap().told().text, "A1 failed at 9");
+        assert_eq!(archive.loss_at(NodeId(0), 9).unwrap().told().text, "A1 failed at 9");
     }
 }

@@ -18,6 +18,7 @@ use super::moves::Route;
 use super::past::{Ended, Happened, Reads, Refusal, What};
 use super::reader::DataEvent;
 use crate::sim::model::fault::Unsynced;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::processes::process::{End, Process};
@@ -89,9 +90,21 @@ pub struct Cause {
     pub text: String,
 }
 
-/// The index of the decisive event in `Past::all`, and the cause. The index distinguishes causes with the
-/// same timestamp.
-pub(super) type Found = (usize, Cause);
+/// The result of an inquiry into a lost write.
+#[derive(Clone, Debug)]
+pub(super) struct Found {
+    /// The index of the decisive event in `Past::all`. It distinguishes causes with the same timestamp.
+    pub event: usize,
+    pub cause: Cause,
+    /// Whether the cause's text already says that an uploaded file may have the write.
+    pub mentions_upload: bool,
+}
+
+impl Found {
+    fn new(event: usize, cause: Cause) -> Found {
+        Found { event, cause, mentions_upload: false }
+    }
+}
 
 /// An event that removed the write from a dataset, with its index in `Past::all`.
 #[derive(Clone, Copy)]
@@ -103,7 +116,7 @@ struct Lapse<'a> {
 
 impl Lapse<'_> {
     fn cause(self, kind: CauseKind, text: String) -> Found {
-        (self.index, Cause { kind, at_us: self.happened.at_us, record: self.happened.record, text })
+        Found::new(self.index, Cause { kind, at_us: self.happened.at_us, record: self.happened.record, text })
     }
 }
 
@@ -124,18 +137,19 @@ impl Ledger {
         procs: &[Process],
         route: &Route,
         written_us: u64,
-        owner: Option<u32>,
+        owner: Option<NodeId>,
     ) -> Found {
         let inquiry = self.inquiry(procs, route, written_us);
-        let (index, mut cause) = self.find_cause(&inquiry, owner);
+        let mut found = self.find_cause(&inquiry, owner);
 
-        // An archived cause already has this suffix.
-        if let Some(node) =
-            inquiry.node_with_unknown_upload(owner).filter(|_| !cause.text.ends_with(MAY_HAVE_IT))
+        // An archived cause may have this remark already.
+        if !found.mentions_upload
+            && let Some(node) = inquiry.node_with_unknown_upload(owner)
         {
-            cause.text = format!("{}. {} got {MAY_HAVE_IT}", cause.text, inquiry.name(node));
+            found.cause.text += &format!(". {} got {MAY_HAVE_IT}", inquiry.name(node));
+            found.mentions_upload = true;
         }
-        (index, cause)
+        found
     }
 
     /// Starts an inquiry by collecting the write's lapses.
@@ -170,7 +184,7 @@ impl Ledger {
 
     /// Finds the cause. It tries the archive, a refused slot import, the owner's history, and finally the
     /// last node that had the write.
-    fn find_cause(&self, inquiry: &Inquiry<'_>, owner: Option<u32>) -> Found {
+    fn find_cause(&self, inquiry: &Inquiry<'_>, owner: Option<NodeId>) -> Found {
         let Inquiry { route, written_us, .. } = *inquiry;
 
         // An archived cause stays valid unless the write was restored and lost again since the fold.
@@ -186,7 +200,7 @@ impl Ledger {
         }
 
         // A node's earlier lapses were restarts that the write survived.
-        let last_of_each: OrdMap<u32, Lapse<'_>> =
+        let last_of_each: OrdMap<NodeId, Lapse<'_>> =
             inquiry.memory_lapses().map(|lapse| (lapse.happened.node, lapse)).collect();
         let last = last_of_each.into_values().max_by_key(|lapse| (lapse.ended.was_master, lapse.index));
 
@@ -195,14 +209,14 @@ impl Ledger {
         traced.or_else(|| last.map(|last| inquiry.own_loss(last, false))).unwrap_or_else(|| {
             let text =
                 format!("no node has what {} executed", inquiry.name(self.lines.all[route.pos.line].node));
-            (0, Cause { kind: CauseKind::Unknown, at_us: written_us, record: 0, text })
+            Found::new(0, Cause { kind: CauseKind::Unknown, at_us: written_us, record: 0, text })
         })
     }
 }
 
 impl<'a> Inquiry<'a> {
-    fn name(&self, node: u32) -> &str {
-        self.procs.get(node as usize).map_or("another server", |process| &process.name)
+    fn name(&self, node: NodeId) -> &str {
+        self.procs.get(node.index()).map_or("another server", |process| &process.name)
     }
 
     /// Returns the lapses of any node's memory, oldest first.
@@ -212,9 +226,9 @@ impl<'a> Inquiry<'a> {
 
     /// Returns the owner, or a node that had the write, if it later got an uploaded file whose writes are
     /// unknown.
-    fn node_with_unknown_upload(&self, owner: Option<u32>) -> Option<u32> {
+    fn node_with_unknown_upload(&self, owner: Option<NodeId>) -> Option<NodeId> {
         let mut nodes = owner.into_iter().chain(self.lapses.iter().map(|lapse| lapse.happened.node));
-        nodes.find(|&node| self.ledger.nodes[node as usize].foreign_us >= Some(self.written_us))
+        nodes.find(|&node| self.ledger.nodes[node].foreign_us >= Some(self.written_us))
     }
 
     /// Explains a loss in which the target of an atomic migration refused the write.
@@ -227,7 +241,7 @@ impl<'a> Inquiry<'a> {
             return None;
         }
         let index = self.ledger.past.all.iter().take_while(|it| it.at_us < import.cause.at_us).count();
-        Some((index, import.cause.clone()))
+        Some(Found::new(index, import.cause.clone()))
     }
 
     /// Describes an event, for a sentence that begins with the node's name.
@@ -242,7 +256,7 @@ impl<'a> Inquiry<'a> {
             }
             End::Process(..) => "ended".into(),
             End::Resync(master) => {
-                format!("discarded it in a full sync from {}", self.name(master.unwrap_or(u32::MAX)))
+                format!("discarded it in a full sync from {}", self.name(master.unwrap_or(NodeId::MAX)))
             }
             End::Reload => "replaced its data with its files (DEBUG RELOAD)".into(),
             End::Reset => "deleted its data (CLUSTER RESET)".into(),
@@ -264,14 +278,14 @@ impl<'a> Inquiry<'a> {
 
     /// Traces a master's data back to where it diverged from the write. Returns `None` if they share no
     /// history.
-    fn trace_back(&self, mut node: u32, is_running: bool) -> Option<Found> {
+    fn trace_back(&self, mut node: NodeId, is_running: bool) -> Option<Found> {
         let past = &self.ledger.past.all;
         // The earliest promotion found so far.
         let mut promotion = None::<&Happened>;
         // The latest promotion that replaced a master that once had the write, with that master's first
         // lapse.
         let mut replaced = None;
-        let first_lapse_since = |node: u32, index: usize| {
+        let first_lapse_since = |node: NodeId, index: usize| {
             self.memory_lapses().find(|lapse| lapse.happened.node == node && lapse.index >= index)
         };
 
@@ -331,7 +345,7 @@ impl<'a> Inquiry<'a> {
                 format!("{then}: {}", self.why_not_in_files(self.disk_lapse(last).unwrap_or(last).ended).1);
         }
 
-        if self.ledger.nodes[promotion.node as usize].rejected.contains(self.route.pos) {
+        if self.ledger.nodes[promotion.node].rejected.contains(self.route.pos) {
             let text = format!(
                 "{new_master} rejected the write (see CRITICAL in its log), and then became a master; {master} had the write and {then}"
             );

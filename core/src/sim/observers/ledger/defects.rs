@@ -19,6 +19,7 @@ use crate::config::VersionedConfig;
 use crate::node::{ReplayForecast, ReplayUser, Unapplied};
 use crate::note::DbKey;
 use crate::sim::machines::content::Content;
+use crate::sim::model::ids::NodeId;
 use crate::version::{Defect, Version};
 use std::rc::Rc;
 
@@ -180,9 +181,9 @@ impl Ledger {
     }
 
     /// Returns true if a defect has kept a node from loading changes, as far as the ledger remembers.
-    pub(crate) fn saw_defect(&self, index: usize) -> bool {
+    pub(crate) fn saw_defect(&self, index: NodeId) -> bool {
         self.past.all.iter().any(|happened| {
-            happened.node as usize == index && matches!(&happened.what, What::Ended(ended) if ended.skipped.iter().any(|skipped| skipped.defect.is_some()))
+            happened.node == index && matches!(&happened.what, What::Ended(ended) if ended.skipped.iter().any(|skipped| skipped.defect.is_some()))
         })
     }
 }

@@ -57,6 +57,14 @@ impl Conf {
     }
 }
 
+/// Identifies a disk operation. Each process of a node numbers its operations from the start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct DiskOp {
+    /// The number of the process among the node's starts.
+    pub process: u32,
+    pub id: OpId,
+}
+
 /// The changes that a pending disk operation will put into its file.
 #[derive(Clone, Debug)]
 enum Planned {
@@ -95,7 +103,7 @@ pub(super) struct Files {
     position: u64,
     /// Pending operations, by process number and operation ID. The process matters because the kernel
     /// finishes the operations of a killed one.
-    planned: Vec<((u32, OpId), Planned)>,
+    planned: Vec<(DiskOp, Planned)>,
     /// The redis.conf of the last process. It is used if the one on disk is invalid, which prevents a start
     /// but loses no data.
     started_with: String,
@@ -127,7 +135,7 @@ impl Files {
 
     /// Records that `op` appends the buffer range `(after, up_to]`. The changes stay buffered, because it may
     /// fail.
-    pub fn plan_append(&mut self, op: (u32, OpId), after: u64, up_to: u64) {
+    pub fn plan_append(&mut self, op: DiskOp, after: u64, up_to: u64) {
         while self.buffered.front().is_some_and(|&(end, _)| end <= after) {
             self.buffered.pop_front();
         }
@@ -136,7 +144,7 @@ impl Files {
     }
 
     /// Records that `op` creates the file for a snapshot.
-    pub fn plan_snapshot(&mut self, op: (u32, OpId), holding: Holding) {
+    pub fn plan_snapshot(&mut self, op: DiskOp, holding: Holding) {
         self.planned.push((op, Planned::Snapshot(holding)));
     }
 
@@ -158,7 +166,8 @@ impl Files {
             self.dumps.remember(disk, number, holding.clone());
         }
 
-        let index = self.planned.iter().rposition(|(op, _)| *op == (done.process, done.id));
+        let index =
+            self.planned.iter().rposition(|(op, _)| *op == DiskOp { process: done.process, id: done.id });
         let planned = index.map(|index| self.planned.remove(index).1);
         let (Ok(reply), Some(number)) = (&done.result, disk.inode(&done.path, false)) else { return };
         match (planned, reply) {

@@ -175,7 +175,7 @@ impl<'a> Fold<'a> {
         let lost_cause = (verdict.status == Status::Lost).then(|| self.survey.cause(line, write, &verdict));
 
         // Archive a lost write only if no stream, file or transfer can restore it.
-        if let Some((_, cause)) = lost_cause
+        if let Some(Found { cause, .. }) = lost_cause
             && !self.streams.contains(&line)
             && !self.holdings.iter().any(|holding| route.is_in(holding))
         {
@@ -209,7 +209,7 @@ impl<'a> Fold<'a> {
         }
 
         // Count any other write at an anchor that leaves its route unchanged.
-        let loss = lost_cause.map(|(_, cause)| (line, cause.kind, cause.at_us));
+        let loss = lost_cause.map(|Found { cause, .. }| (line, cause.kind, cause.at_us));
         let anchor_key = (self.holders(route.pos), ledger.lines.all[line].clustered, loss);
         let mut anchor = *self.anchors.entry(anchor_key.clone()).or_insert(route.pos);
         if route_key(&ledger.moves.route(anchor, write.key)) != route_key(&route) {
@@ -217,10 +217,10 @@ impl<'a> Fold<'a> {
                 *self.anchors_of_moved.entry((anchor_key, write.key, route_key(&route))).or_insert(route.pos);
         }
 
-        if let Some((_, cause)) = lost_cause {
+        if let Some(found) = lost_cause {
             // Event indexes shift when old events are dropped, so use a number that cannot collide with one.
-            let number = usize::MAX - self.folded.causes.len();
-            self.folded.causes.entry(anchor).or_insert_with(|| Rc::new((number, cause.clone())));
+            let event = usize::MAX - self.folded.causes.len();
+            self.folded.causes.entry(anchor).or_insert_with(|| Rc::new(Found { event, ..found.clone() }));
         }
         self.folded.kept.entry(anchor.line).or_default().add(Write { at: anchor.at, ..*write });
     }

@@ -11,19 +11,20 @@
 
 use super::defects::Skipped;
 use super::dumps::fingerprint;
-use super::files::{Files, View};
+use super::files::{DiskOp, Files, View};
 use super::holding::{Holding, KeyId, LineId, Pos, Span};
 use super::lines::{Detail, Lines, Write};
 use super::marks::Marks;
 use super::moves::Hop;
 use super::past::{Ended, Happened, Reads, Refusal, Trouble, What};
 use super::{Ledger, WriteRef};
-use crate::host::{DiskError, DiskRequest, OpId};
+use crate::host::{DiskError, DiskRequest};
 use crate::node::Node;
 use crate::note::{Change, Emptied, Note, Source};
 use crate::persist::aof::AofState;
 use crate::sim::machines::disk::{Completion, Disk};
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::{ClientId, NodeId, index_by};
 use crate::sim::processes::process::{End, Process};
 use crate::sim::support::chunks::Chunks;
 use std::rc::Rc;
@@ -31,6 +32,15 @@ use vitrine_collections::OrdSet;
 
 /// The maximum number of full-sync snapshots remembered per master.
 const SENT_MAX: usize = 1024;
+
+/// The client that has sent a write, and its connection.
+#[derive(Clone, Copy)]
+pub(crate) struct Sender {
+    pub conn: ConnRef,
+    pub client: ClientId,
+}
+
+index_by!(NodeId, Known);
 
 /// The ledger's state for one node.
 #[derive(Clone, Debug, Default)]
@@ -41,7 +51,7 @@ pub(super) struct Known {
     /// The changes of its masters that failed on it, or went into the wrong database.
     pub rejected: Holding,
     /// The master that it follows, or followed when its process ended.
-    pub follows: Option<u32>,
+    pub follows: Option<NodeId>,
     pub trouble: Trouble,
     /// The changes in its files that a restart would skip. Updated when its process ends or its disk is
     /// changed.
@@ -108,9 +118,9 @@ impl Known {
 impl Ledger {
     /// Records a process that starts, or that already runs when the ledger is enabled. Its existing data is
     /// not tracked.
-    pub(crate) fn started(&mut self, index: u32, node: &Node, follows: Option<u32>) {
-        self.nodes[index as usize].started_us = self.now.0;
-        self.nodes[index as usize].files.started(node);
+    pub(crate) fn started(&mut self, index: NodeId, node: &Node, follows: Option<NodeId>) {
+        self.nodes[index].started_us = self.now.0;
+        self.nodes[index].files.started(node);
         self.look(index, node, follows);
         if let Some(master) = follows.filter(|_| node.replication().link_up()) {
             self.record_event(index, What::Linked { master });
@@ -118,8 +128,8 @@ impl Ledger {
     }
 
     /// Updates a node's state at the end of its turn.
-    pub(crate) fn look(&mut self, index: u32, node: &Node, follows: Option<u32>) {
-        let node_state = &mut self.nodes[index as usize];
+    pub(crate) fn look(&mut self, index: NodeId, node: &Node, follows: Option<NodeId>) {
+        let node_state = &mut self.nodes[index];
         node_state.follows = follows.or(node_state.follows);
         node_state.writes_aof = node.aof_state() == AofState::On;
         if !node_state.flushed.is_empty() && !node.loading() {
@@ -127,17 +137,17 @@ impl Ledger {
         }
     }
 
-    /// Applies a note from a node. `client` has the connection and the client that sent a change.
+    /// Applies a note from a node. A change has a `sender` if a simulated client asked for it.
     pub(crate) fn note(
         &mut self,
         procs: &[Process],
-        index: u32,
+        index: NodeId,
         node: &Node,
         note: Note,
-        client: Option<(ConnRef, u32)>,
+        sender: Option<Sender>,
     ) {
-        let node_state = &mut self.nodes[index as usize];
-        let process = &procs[index as usize];
+        let node_state = &mut self.nodes[index];
+        let process = &procs[index];
         match note {
             Note::History { id, continues } => {
                 let continues = continues.map(|(older, at)| Pos { line: self.lines.named(&older), at });
@@ -145,7 +155,7 @@ impl Ledger {
                 let line = &mut self.lines.all[node_state.stream];
                 line.continues = line.continues.or(continues.filter(|older| older.line != node_state.stream));
             }
-            Note::Changed(change) => self.changed(index, node, change, client),
+            Note::Changed(change) => self.changed(index, node, change, sender),
             Note::Applied { after, up_to, position } => {
                 for span in self.lines.origins(Span { line: node_state.stream, after, up_to }) {
                     self.add(index, span, position);
@@ -156,7 +166,7 @@ impl Ledger {
                 spans.into_iter().for_each(|span| node_state.rejected.add(span));
             }
             Note::Appends { op, after, up_to } => {
-                node_state.files.plan_append((process.starts, op), after, up_to)
+                node_state.files.plan_append(DiskOp { process: process.starts, id: op }, after, up_to)
             }
             Note::Rewrites => node_state.base = node_state.memory.clone(),
             Note::SendsSnapshot { offset } => {
@@ -169,8 +179,8 @@ impl Ledger {
             }
             Note::ReceivesSnapshot { id, offset, file } => {
                 let pos = Pos { line: self.lines.named(&id), at: offset };
-                self.nodes[index as usize].incoming = self.snapshot_for(index, pos);
-                self.nodes[index as usize].incoming_file = file;
+                self.nodes[index].incoming = self.snapshot_for(index, pos);
+                self.nodes[index].incoming_file = file;
             }
             Note::Emptied(why) => self.emptied(index, why),
             Note::Loaded(source) => self.loaded(index, node, &process.disk, source),
@@ -212,8 +222,8 @@ impl Ledger {
     }
 
     /// Adds changes to a node's memory and, if there is a `position`, to its AOF buffer.
-    fn add(&mut self, index: u32, span: Span, position: Option<u64>) {
-        let node_state = &mut self.nodes[index as usize];
+    fn add(&mut self, index: NodeId, span: Span, position: Option<u64>) {
+        let node_state = &mut self.nodes[index];
         node_state.memory.add(span);
         if std::mem::take(&mut node_state.saves_next_change) {
             node_state.files.add_to_last_snapshot(span);
@@ -224,16 +234,16 @@ impl Ledger {
     }
 
     /// Assigns a change its position on a line.
-    fn place(&mut self, index: u32, change: &Change) -> Span {
-        let in_stream = Pos { line: self.nodes[index as usize].stream, at: change.offset };
+    fn place(&mut self, index: NodeId, change: &Change) -> Span {
+        let in_stream = Pos { line: self.nodes[index].stream, at: change.offset };
         self.lines.place(index, change.streamed.then_some(in_stream))
     }
 
     /// Adds a change that a node has executed to its memory. It also becomes a write of the ledger, unless it
     /// only moves or copies existing data.
-    fn changed(&mut self, index: u32, node: &Node, change: Change, client: Option<(ConnRef, u32)>) {
+    fn changed(&mut self, index: NodeId, node: &Node, change: Change, sender: Option<Sender>) {
         let span = self.place(index, &change);
-        let node_state = &self.nodes[index as usize];
+        let node_state = &self.nodes[index];
         let pos = span.end();
         for key in self.moves.with_former_names(&change.moved, node.databases()) {
             self.moves.hop(key, Hop { pos, arrives: false }, &node_state.memory);
@@ -248,7 +258,7 @@ impl Ledger {
         }
 
         // The RESTORE that MIGRATE sends is not a new write. It brings the key's earlier writes.
-        if let (Some((_, name)), Some(checksum), None) = (&change.key, change.checksum, client)
+        if let (Some((_, name)), Some(checksum), None) = (&change.key, change.checksum, sender)
             && let Some((keys, from)) = self.shipped.remove(&(name.clone(), checksum))
         {
             return keys.into_iter().for_each(|key| self.moves.hop(key, Hop { pos, arrives: true }, &from));
@@ -267,7 +277,7 @@ impl Ledger {
         let keyless = if change.command.starts_with("function") { KeyId::FUNCTIONS } else { KeyId::NONE };
         let key = change.key.as_ref().map_or(keyless, KeyId::of);
         let detail = Detail {
-            client: client.map_or(u32::MAX, |(_, client)| client),
+            client: sender.map_or(u32::MAX, |sender| sender.client.0),
             commands: change.commands,
             command: change.command,
             key: change.key.unwrap_or_default().1,
@@ -278,14 +288,14 @@ impl Ledger {
         line.clustered = node.config().cluster_enabled;
         line.push(Write { at: pos.at, at_us: self.now.0, key, count: 0 }, detail);
         self.newest = Some(WriteRef { pos, key, at_us: self.now.0 });
-        if let Some((conn, _)) = client {
+        if let Some(Sender { conn, .. }) = sender {
             self.replies.entry(conn).or_default().executed.push(pos);
         }
     }
 
     /// Records that keys enter (`arrives`) or leave a node's memory, with their writes in `from`. This
     /// reaches no replica or file.
-    fn local_hop(&mut self, index: u32, keys: impl Iterator<Item = KeyId>, arrives: bool, from: &Holding) {
+    fn local_hop(&mut self, index: NodeId, keys: impl Iterator<Item = KeyId>, arrives: bool, from: &Holding) {
         let mut keys = keys.peekable();
         if keys.peek().is_some() {
             let span = self.lines.place(index, None);
@@ -295,37 +305,37 @@ impl Ledger {
     }
 
     /// Returns the changes in the snapshot announced to a replica: none if it predates the ledger.
-    fn snapshot_for(&self, replica: u32, pos: Pos) -> Holding {
-        let master = self.nodes[replica as usize].follows.and_then(|master| self.nodes.get(master as usize));
+    fn snapshot_for(&self, replica: NodeId, pos: Pos) -> Holding {
+        let master = self.nodes[replica].follows.and_then(|master| self.nodes.get(master.index()));
         let mut sent =
             master.into_iter().chain(&self.nodes).flat_map(|node_state| node_state.sent.iter().rev());
         sent.find(|(at, _)| *at == pos).map(|(_, holding)| holding.clone()).unwrap_or_default()
     }
 
     /// Records that a node has deleted the keys of a lost slot from its memory only.
-    fn dropped(&mut self, index: u32, keys: OrdSet<KeyId>) {
+    fn dropped(&mut self, index: NodeId, keys: OrdSet<KeyId>) {
         if let Some(values) = &mut self.values {
             values.dropped.extend(&keys);
             values.first_dropped_us.entry(index).or_insert(self.now.0);
         }
-        let from = self.nodes[index as usize].memory.clone();
+        let from = self.nodes[index].memory.clone();
         self.local_hop(index, keys.into_iter(), false, &from);
-        let to = self.nodes[index as usize].memory.clone();
+        let to = self.nodes[index].memory.clone();
         self.record_loss(index, from, to, End::SlotLost, Reads::Nothing);
     }
 
     /// Records that a node has deleted the keys of a lost slot with ordinary changes, which also reach its
     /// replicas and files.
-    fn dropped_everywhere(&mut self, index: u32, node: &Node, changes: Vec<Change>) {
-        let from = self.nodes[index as usize].memory.clone();
+    fn dropped_everywhere(&mut self, index: NodeId, node: &Node, changes: Vec<Change>) {
+        let from = self.nodes[index].memory.clone();
         changes.into_iter().for_each(|change| self.changed(index, node, change, None));
-        let to = self.nodes[index as usize].memory.clone();
+        let to = self.nodes[index].memory.clone();
         self.record_loss(index, from, to, End::SlotLost, Reads::Nothing);
     }
 
     /// Records that a node has flushed its memory.
-    fn emptied(&mut self, index: u32, why: Emptied) {
-        let node_state = &mut self.nodes[index as usize];
+    fn emptied(&mut self, index: NodeId, why: Emptied) {
+        let node_state = &mut self.nodes[index];
         let from = std::mem::take(&mut node_state.memory);
         let how = match why {
             // Most full syncs restore everything that they flush, so defer the event until loading ends.
@@ -338,8 +348,8 @@ impl Ledger {
     }
 
     /// Records what a full sync has lost, once its snapshot is loaded or abandoned.
-    fn resync_ended(&mut self, index: u32) {
-        let node_state = &mut self.nodes[index as usize];
+    fn resync_ended(&mut self, index: NodeId) {
+        let node_state = &mut self.nodes[index];
         let from = std::mem::take(&mut node_state.flushed);
         let to = node_state.memory.clone();
         let how = End::Resync(node_state.follows);
@@ -347,8 +357,8 @@ impl Ledger {
     }
 
     /// Adds the changes that a node has loaded, from its files or from its master, to its memory.
-    fn loaded(&mut self, index: u32, node: &Node, disk: &Disk, source: Source) {
-        let node_state = &mut self.nodes[index as usize];
+    fn loaded(&mut self, index: NodeId, node: &Node, disk: &Disk, source: Source) {
+        let node_state = &mut self.nodes[index];
         let mut loaded = match source {
             Source::Socket => node_state.incoming.clone(),
             file => {
@@ -375,8 +385,8 @@ impl Ledger {
         }
     }
 
-    fn promoted(&mut self, index: u32, offset: i64) {
-        let node_state = &mut self.nodes[index as usize];
+    fn promoted(&mut self, index: NodeId, offset: i64) {
+        let node_state = &mut self.nodes[index];
         let what = What::Promoted { of: node_state.follows.take(), offset, data: node_state.memory.clone() };
         self.record_event(index, what);
     }
@@ -404,18 +414,18 @@ impl Ledger {
     }
 
     /// Appends an event to the history that explains losses.
-    fn record_event(&mut self, node: u32, what: What) {
+    fn record_event(&mut self, node: NodeId, what: What) {
         self.past.push(Happened { node, at_us: self.now.0, record: self.now.1, what });
     }
 
     /// Records that a dataset went from the changes `from` to `to`, if that lost any. A lost slot always
     /// counts, because its keys leave by hops, which add positions.
-    fn record_loss(&mut self, index: u32, from: Holding, to: Holding, how: End, reads: Reads) {
+    fn record_loss(&mut self, index: NodeId, from: Holding, to: Holding, how: End, reads: Reads) {
         if how == End::SlotLost || !to.covers(&from) {
-            let Known { follows, trouble, started_us, .. } = self.nodes[index as usize];
+            let Known { follows, trouble, started_us, .. } = self.nodes[index];
             let was_master = follows.is_none();
             let skipped =
-                if reads == Reads::Nothing { Vec::new() } else { self.nodes[index as usize].skipped.clone() };
+                if reads == Reads::Nothing { Vec::new() } else { self.nodes[index].skipped.clone() };
             self.record_event(
                 index,
                 What::Ended(Ended { from, to, how, was_master, started_us, trouble, reads, skipped }),
@@ -423,10 +433,10 @@ impl Ledger {
         }
     }
 
-    /// Records which changes a new snapshot file will have. `op` is the process number and the operation ID.
-    pub(crate) fn asked(&mut self, index: u32, op: (u32, OpId), request: &DiskRequest) {
+    /// Records which changes a new snapshot file will have.
+    pub(crate) fn asked(&mut self, index: NodeId, op: DiskOp, request: &DiskRequest) {
         let DiskRequest::Create { path } = request else { return };
-        let node_state = &mut self.nodes[index as usize];
+        let node_state = &mut self.nodes[index];
         let snapshot = if node_state.incoming_file.as_ref() == Some(path) {
             &node_state.incoming
         } else if path.starts_with("temp-rewriteaof-") {
@@ -440,8 +450,8 @@ impl Ledger {
     }
 
     /// Records a completed disk operation.
-    pub(crate) fn done(&mut self, index: u32, disk: &Disk, done: &Completion) {
-        let node_state = &mut self.nodes[index as usize];
+    pub(crate) fn done(&mut self, index: NodeId, disk: &Disk, done: &Completion) {
+        let node_state = &mut self.nodes[index];
         node_state.files.done(disk, done);
 
         let refusal = |error| Some(Refusal { at_us: self.now.0, error });
@@ -458,9 +468,9 @@ impl Ledger {
     }
 
     /// Records that a node's process has ended, and its memory is gone.
-    pub(crate) fn process_ended(&mut self, index: u32, process: &Process) {
+    pub(crate) fn process_ended(&mut self, index: NodeId, process: &Process) {
         self.resync_ended(index);
-        let node_state = &mut self.nodes[index as usize];
+        let node_state = &mut self.nodes[index];
         let reads =
             node_state.reads(&process.disk, node_state.files.restorable(&process.disk, View::Cache).as_ref());
         node_state.skipped = node_state.files.forecast().skipped;
@@ -488,18 +498,18 @@ impl Ledger {
     }
 
     /// Records a change to a node's disk that its process did not make.
-    pub(crate) fn disk_changed(&mut self, procs: &[Process], index: u32, before: &Disk, how: End) {
+    pub(crate) fn disk_changed(&mut self, procs: &[Process], index: NodeId, before: &Disk, how: End) {
         let copy = match &how {
             End::Copied { node, path, .. } => {
-                let disk = if *node == index { before } else { &procs[*node as usize].disk };
-                Some(self.nodes[*node as usize].files.marks_for_copy(disk, path))
+                let disk = if *node == index { before } else { &procs[*node].disk };
+                Some(self.nodes[*node].files.marks_for_copy(disk, path))
             }
-            End::Uploaded { .. } => self.marks_for_upload(before, &procs[index as usize].disk),
+            End::Uploaded { .. } => self.marks_for_upload(before, &procs[index].disk),
             _ => None,
         };
 
-        let node_state = &mut self.nodes[index as usize];
-        let disk = &procs[index as usize].disk;
+        let node_state = &mut self.nodes[index];
+        let disk = &procs[index].disk;
         let from = node_state.files.restorable(before, View::Cache).unwrap_or_default();
         let foreign = node_state.files.foreign(before);
         node_state.files.changed(before, disk, copy);

@@ -12,6 +12,7 @@
 use super::holding::{KeyId, LineId, Pos, Span};
 use super::moves::Moves;
 use super::waits::WaitResults;
+use crate::sim::model::ids::NodeId;
 use crate::sim::support::shared::own;
 use smallvec::SmallVec;
 use std::cell::RefCell;
@@ -136,7 +137,7 @@ pub(super) type Piece = (i64, Option<Pos>);
 #[derive(Clone, Debug, Default)]
 pub(super) struct WriteLine {
     /// The node that writes on it.
-    pub node: u32,
+    pub node: NodeId,
     /// Whether that was a node of a cluster.
     pub clustered: bool,
     /// The position of its last change; 0 before the first.
@@ -320,7 +321,7 @@ impl Lines {
 
     /// Assigns a change its position: its end offset in the stream, or else the next position on the node's
     /// own line. The returned span starts at the previous change.
-    pub fn place(&mut self, node: u32, in_stream: Option<Pos>) -> Span {
+    pub fn place(&mut self, node: NodeId, in_stream: Option<Pos>) -> Span {
         // A stream's offset can be used only if the line is empty, or this node writes it and the offset is
         // new.
         let is_usable = |pos: &Pos| {
@@ -328,7 +329,7 @@ impl Lines {
             line.head == 0 || line.node == node && line.head < pos.at
         };
 
-        let own = self.own[node as usize];
+        let own = self.own[node.index()];
         let own = Pos { line: own, at: self.all[own].head + 1 };
         let pos = in_stream.filter(is_usable).unwrap_or(own);
 
@@ -417,7 +418,7 @@ mod tests {
         let mut lines = Lines::default();
         lines.add_node();
         for n in 0..20_000 {
-            let at = lines.place(0, None).up_to;
+            let at = lines.place(NodeId(0), None).up_to;
             let detail = Detail { client: 0, commands: 1, command: "set", key: Box::default(), offset: 0 };
             lines.all[0].push(Write { at, at_us: n, key: KeyId(n % 10), count: 0 }, detail);
             lines.all[0].acknowledge(at);

@@ -87,7 +87,9 @@ mod waits;
 
 pub use archive::LOSSES_MAX;
 pub use cause::{Cause, CauseKind};
+pub(crate) use files::DiskOp;
 pub use fold::UNFOLDED_US;
+pub(crate) use follow::Sender;
 pub use lines::WRITES_MAX;
 pub use past::ENDS_MAX;
 pub use report::{Entry, Holds, Loss, Ribbon, Risk, Status, Summary, WriteView};
@@ -97,6 +99,7 @@ pub(crate) use unreadable::is_frozen;
 
 use crate::conns::ConnHasher;
 use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::process::Process;
 use archive::Archive;
 use files::View;
@@ -193,8 +196,8 @@ impl Ledger {
     }
 
     /// Records that a new node reuses the number of a removed one. It is in no shard yet.
-    pub(crate) fn replace_node(&mut self, index: u32) {
-        self.nodes[index as usize].follows = None;
+    pub(crate) fn replace_node(&mut self, index: NodeId) {
+        self.nodes[index].follows = None;
     }
 
     /// Sets the time and the last trace record for the calls that follow.
@@ -238,22 +241,22 @@ impl Ledger {
     }
 
     /// Whether an fsync of a node's append-only file has ever failed.
-    pub(crate) fn saw_fsync_fail(&self, index: usize) -> bool {
+    pub(crate) fn saw_fsync_fail(&self, index: NodeId) -> bool {
         self.nodes[index].trouble.fsync_failed.is_some()
     }
 
     /// Returns when a node first deleted the keys of a lost slot. Only a searchable ledger records this.
-    pub(crate) fn first_dropped_us(&self, index: u32) -> Option<u64> {
+    pub(crate) fn first_dropped_us(&self, index: NodeId) -> Option<u64> {
         self.values.as_ref()?.first_dropped_us.get(&index).copied()
     }
 
     /// Returns all non-empty datasets, by node and kind.
-    fn datasets(&self, procs: &[Process]) -> Vec<(u32, Holds, Holding)> {
+    fn datasets(&self, procs: &[Process]) -> Vec<(NodeId, Holds, Holding)> {
         let mut all = Vec::new();
         if self.lines.in_use().all(|line| self.lines.all[line].blocks.is_empty()) {
             return all;
         }
-        for (node, (known, process)) in (0..).zip(self.nodes.iter().zip(procs)) {
+        for (node, (known, process)) in NodeId::all().zip(self.nodes.iter().zip(procs)) {
             all.push((node, Holds::Memory, known.memory.clone()));
             // What a restart would load after a kill (`Cache`), and after a power loss (`Durable`).
             for (kind, view) in [(Holds::Cache, View::Cache), (Holds::Durable, View::Durable)] {

@@ -1,6 +1,7 @@
 //! Which masters serve which slots at one instant.
 
 use crate::node::Node;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::process::Process;
 use crate::store::slot::SLOTS;
 use std::cmp::Reverse;
@@ -10,14 +11,14 @@ use vitrine_collections::{OrdMap, OrderBy};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Serving {
     /// Of the running masters that claim it, the one with the greatest config epoch.
-    pub owner: Option<u32>,
+    pub owner: Option<NodeId>,
     /// The target of its migration, which serves the keys that it already has.
-    pub target: Option<u32>,
+    pub target: Option<NodeId>,
 }
 
 /// The nodes that run as masters and have their data.
-pub(super) fn masters(procs: &[Process]) -> impl Iterator<Item = (u32, &Node)> {
-    let nodes = (0..).zip(procs).filter_map(|(index, process)| Some((index, process.node()?)));
+pub(super) fn masters(procs: &[Process]) -> impl Iterator<Item = (NodeId, &Node)> {
+    let nodes = NodeId::all().zip(procs).filter_map(|(index, process)| Some((index, process.node()?)));
     nodes.filter(|(_, node)| {
         let is_master = node.cluster().map_or(!node.config().cluster_enabled, |cluster| cluster.is_master());
         is_master && !node.is_replica() && !node.loading()

@@ -11,6 +11,7 @@
 use super::defects::Skipped;
 use super::holding::{Holding, Pos};
 use crate::host::DiskError;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::process::End;
 use crate::sim::support::chunks::Chunks;
 use std::rc::Rc;
@@ -92,20 +93,20 @@ pub(super) enum What {
     Ended(Ended),
     /// A replica of `of` became a master, at this offset and with this data.
     Promoted {
-        of: Option<u32>,
+        of: Option<NodeId>,
         offset: i64,
         data: Holding,
     },
     /// A replica has its master's data, and follows its stream.
     Linked {
-        master: u32,
+        master: NodeId,
     },
 }
 
 /// An event on one node.
 #[derive(Clone, Debug)]
 pub(super) struct Happened {
-    pub node: u32,
+    pub node: NodeId,
     pub at_us: u64,
     /// The last record of the trace at that instant.
     pub record: u64,
@@ -123,7 +124,7 @@ pub(super) struct Past {
 
 impl Past {
     /// Returns the node that has replaced `master` after all promotions, or `master` itself.
-    pub fn successor(&self, master: u32) -> u32 {
+    pub fn successor(&self, master: NodeId) -> NodeId {
         self.all.iter().fold(master, |master, happened| match happened.what {
             What::Promoted { of, .. } if of == Some(master) => happened.node,
             _ => master,
@@ -188,12 +189,12 @@ mod tests {
     #[test]
     fn a_replica_that_tries_again_and_again_pushes_nothing_out() {
         let mut past = Past::default();
-        let mut push = |node, what| past.push(Happened { node, at_us: 0, record: 0, what });
+        let mut push = |node, what| past.push(Happened { node: NodeId(node), at_us: 0, record: 0, what });
         push(0, What::Promoted { of: None, offset: 0, data: Holding::default() });
         for _ in 0..ENDS_MAX {
-            push(1, What::Linked { master: 0 });
-            push(2, What::Linked { master: 0 });
+            push(1, What::Linked { master: NodeId(0) });
+            push(2, What::Linked { master: NodeId(0) });
         }
-        assert_eq!(past.all.iter().map(|happened| happened.node).collect::<Vec<_>>(), [0, 1, 2]);
+        assert_eq!(past.all.iter().map(|happened| happened.node.0).collect::<Vec<_>>(), [0, 1, 2]);
     }
 }

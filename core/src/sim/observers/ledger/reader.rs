@@ -60,12 +60,18 @@ enum Source<'a> {
 }
 
 impl Batch<'_> {
-    /// Returns the places that have these writes.
-    pub fn held(&self) -> &[(u32, Holds)] {
-        match &self.source {
-            Source::Block { verdict, .. } => &verdict.held,
+    /// Returns the places that have these writes, each as a node and one of its datasets.
+    pub fn held(&self) -> impl Iterator<Item = (u32, Holds)> {
+        let places = match &self.source {
+            Source::Block { verdict, .. } => verdict.held.as_slice(),
             Source::Archive(_) => &[],
-        }
+        };
+        places.iter().map(|&(node, holds)| (node.0, holds))
+    }
+
+    /// Returns true if this dataset of a node has these writes.
+    pub fn is_held(&self, node: u32, holds: Holds) -> bool {
+        self.held().any(|place| place == (node, holds))
     }
 }
 
@@ -115,7 +121,7 @@ impl DataEvent {
             What::Ended(ended) => match &ended.how {
                 End::Process(life, how) => DataEventKind::Stopped(life.clone(), *how),
                 End::Power(_) => DataEventKind::Stopped(Life::PowerLost, None),
-                End::Resync(master) => DataEventKind::FullSync(*master),
+                End::Resync(master) => DataEventKind::FullSync(master.map(|master| master.0)),
                 End::Reload => DataEventKind::Reloaded,
                 End::Reset => DataEventKind::Reset,
                 End::SlotLost => DataEventKind::SlotLost,
@@ -123,7 +129,7 @@ impl DataEvent {
                 _ => DataEventKind::FilesChanged,
             },
         };
-        Some(DataEvent { node: happened.node, at_us: happened.at_us, kind, defect: None })
+        Some(DataEvent { node: happened.node.0, at_us: happened.at_us, kind, defect: None })
     }
 }
 
@@ -140,8 +146,8 @@ impl<'a> Reader<'a> {
         let mut batches = Vec::new();
         for gone in &ledger.archive.gone {
             batches.push(Batch {
-                writer: gone.node,
-                owner: gone.owner,
+                writer: gone.node.0,
+                owner: gone.owner.map(|owner| owner.0),
                 count: gone.count,
                 first_us: gone.first_us,
                 last_us: gone.last_us,
@@ -186,8 +192,8 @@ impl<'a> Reader<'a> {
     ) -> Batch<'a> {
         let verdict = self.0.verdict(line, &first);
         Batch {
-            writer: self.0.ledger.lines.all[line].node,
-            owner: verdict.owner,
+            writer: self.0.ledger.lines.all[line].node.0,
+            owner: verdict.owner.map(|owner| owner.0),
             count: 1,
             first_us: first.at_us,
             last_us: first.at_us,
@@ -238,7 +244,7 @@ impl<'a> Reader<'a> {
     /// Returns why a batch is lost, if it is.
     pub fn cause<'b>(&self, batch: &'b Batch<'a>) -> Option<&'b Cause> {
         (batch.status == Status::Lost).then(|| match &batch.source {
-            Source::Block { line, first, verdict, .. } => &self.0.cause(*line, first, verdict).1,
+            Source::Block { line, first, verdict, .. } => &self.0.cause(*line, first, verdict).cause,
             Source::Archive(cause) => *cause,
         })
     }
@@ -258,7 +264,7 @@ impl<'a> Reader<'a> {
 
     /// Returns the master that a node replicates, or replicated when its process ended.
     pub fn master_of(&self, node: u32) -> Option<u32> {
-        self.0.ledger.nodes.get(node as usize)?.follows
+        self.0.ledger.nodes.get(node as usize)?.follows.map(|master| master.0)
     }
 
     /// Reads the configuration with which a node would start.

@@ -10,11 +10,12 @@
 //! So [`World::ledger_counts`] and [`World::ledger_ribbon`] are fast enough to call many times a second.
 //! Old losses are summarized in the *archive*.
 
-use super::cause::Cause;
+use super::cause::{Cause, Found};
 use super::holding::LineId;
 use super::lines::{Block, Detail, Write};
 use super::survey::Survey;
 use crate::sim::clients::client::Clients;
+use crate::sim::model::ids::NodeId;
 use crate::sim::observers::watch::Watch;
 use crate::sim::processes::hosts::Hosts;
 use serde::Serialize;
@@ -158,8 +159,8 @@ fn listed(block: &Block) -> impl DoubleEndedIterator<Item = (&Write, &Detail)> {
 }
 
 impl Survey<'_> {
-    fn name(&self, node: u32) -> String {
-        self.procs[node as usize].name.clone()
+    fn name(&self, node: NodeId) -> String {
+        self.procs[node].name.clone()
     }
 
     /// Returns the time, count and status of a line's acknowledged writes, newest first. A block with no
@@ -295,7 +296,7 @@ impl Watch {
                 owner: verdict.owner.map(|owner| survey.name(owner)),
                 held: verdict.held.iter().map(|&(node, kind)| (survey.name(node), kind)).collect(),
                 cause: (verdict.status == Status::Lost)
-                    .then(|| survey.cause(line, write, &verdict).1.clone()),
+                    .then(|| survey.cause(line, write, &verdict).cause.clone()),
             }
         };
 
@@ -388,7 +389,7 @@ fn summarize(hosts: &Hosts, clients: &Clients, survey: &Survey<'_>, listed_max: 
                 Status::AtRisk(risk) => *summary.risks.entry(risk).or_default() += group.count,
                 Status::Lost => {
                     let node = survey.ledger.lines.all[line].node;
-                    let (event, cause) = survey.cause(line, &group.first, &verdict);
+                    let Found { event, cause, .. } = survey.cause(line, &group.first, &verdict);
                     let loss =
                         losses.entry((node, verdict.owner, cause.kind, *event)).or_insert_with(|| Loss {
                             count: 0,

@@ -21,6 +21,7 @@ use super::trial::LONG_AGO;
 use super::{Holds, Ledger, Status};
 use crate::note::{Change, DbKey, NO_VALUE, Value};
 use crate::sim::clients::client::Clients;
+use crate::sim::model::ids::NodeId;
 use crate::sim::observers::check::reload;
 use crate::sim::observers::watch::Watch;
 use crate::sim::processes::hosts::Hosts;
@@ -51,7 +52,7 @@ pub(super) struct Values {
     /// Keys that a master deleted when it lost their slot. Its replicas and its files still have them.
     pub dropped: OrdSet<KeyId>,
     /// When each node first deleted such a key, in virtual microseconds.
-    pub first_dropped_us: OrdMap<u32, u64>,
+    pub first_dropped_us: OrdMap<NodeId, u64>,
 }
 
 impl Values {
@@ -104,7 +105,7 @@ impl Watch {
             let id = key.as_ref().map_or(KeyId::NONE, KeyId::of);
 
             // Collect the writes that the ledger attributes to each dataset, and check each write's owner.
-            let mut chains: OrdMap<(u32, Holds), Vec<&ValueChange>> = OrdMap::new();
+            let mut chains: OrdMap<(NodeId, Holds), Vec<&ValueChange>> = OrdMap::new();
             let owners = survey.real_owners(id);
             for step in steps {
                 let route = survey.ledger.moves.route(step.pos, id);
@@ -141,7 +142,7 @@ impl Watch {
                 {
                     searched.left_out += chain.len() as u64;
                 } else if let Err(why) = check_chain(&chain, value, steps) {
-                    let node = &hosts.procs[dataset.0 as usize].name;
+                    let node = &hosts.procs[dataset.0].name;
                     searched.differences.push(format!(
                         "{} on {node} ({:?}): {why}",
                         name.escape_ascii(),
@@ -172,9 +173,9 @@ impl Watch {
 impl Survey<'_> {
     /// Returns the actual databases of each dataset. Omits a node's memory while it is loading, or is in
     /// the middle of a script or a MIGRATE.
-    fn real_datasets(&self) -> Vec<((u32, Holds), Vec<Db>)> {
+    fn real_datasets(&self) -> Vec<((NodeId, Holds), Vec<Db>)> {
         let mut all = Vec::new();
-        for (index, (process, known)) in (0..).zip(self.procs.iter().zip(&self.ledger.nodes)) {
+        for (index, (process, known)) in NodeId::all().zip(self.procs.iter().zip(&self.ledger.nodes)) {
             match process.node() {
                 Some(node) if node.loading() || node.is_within_change() => {}
                 node => all.push((
@@ -199,7 +200,7 @@ impl Survey<'_> {
 
     /// Returns the cluster master that serves a key's slot, followed by any master to which it is migrating
     /// the slot.
-    fn real_owners(&self, key: KeyId) -> Vec<u32> {
+    fn real_owners(&self, key: KeyId) -> Vec<NodeId> {
         let members = || masters(self.procs).filter_map(|(index, node)| Some((index, node.cluster()?)));
         let claims = members()
             .filter(|(_, cluster)| key != KeyId::NONE && cluster.myself().slots.contains(key.slot()));
@@ -215,8 +216,14 @@ impl Survey<'_> {
 
     /// Returns true if the ledger's `owner` of a write serves its key. If any serving master has the write,
     /// the owner must have it.
-    fn is_owner(&self, route: &Route, owner: Option<u32>, held: &[(u32, Holds)], of_slot: &[u32]) -> bool {
-        let has = |node: &u32| held.contains(&(*node, Holds::Memory));
+    fn is_owner(
+        &self,
+        route: &Route,
+        owner: Option<NodeId>,
+        held: &[(NodeId, Holds)],
+        of_slot: &[NodeId],
+    ) -> bool {
+        let has = |node: &NodeId| held.contains(&(*node, Holds::Memory));
         let by_slot = self.ledger.lines.all[route.pos.line].clustered && route.key != KeyId::NONE;
         if by_slot && !of_slot.is_empty() {
             return owner == of_slot.iter().copied().find(has).or(of_slot.first().copied());
@@ -224,7 +231,7 @@ impl Survey<'_> {
 
         // A key in an unassigned slot can be served only by a standalone master.
         let serving = masters(self.procs).filter(|(_, node)| !by_slot || node.cluster().is_none());
-        let serving: Vec<u32> =
+        let serving: Vec<NodeId> =
             serving.map(|(index, _)| index).filter(|&index| !self.is_replaced(index)).collect();
         owner.is_none_or(|owner| serving.contains(&owner))
             && owner.as_ref().is_some_and(has) == serving.iter().any(has)

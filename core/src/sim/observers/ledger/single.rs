@@ -13,6 +13,7 @@ use super::holding::{KeyId, LineId, Pos};
 use super::lines::{Block, Detail, Write};
 use super::report::Status;
 use super::survey::Survey;
+use crate::sim::model::ids::NodeId;
 use crate::sim::observers::watch::Watch;
 use crate::sim::processes::hosts::Hosts;
 
@@ -64,7 +65,7 @@ impl WriteRef {
 pub(crate) struct Missed {
     pub newest: WriteRef,
     /// The node that executed it.
-    pub writer: u32,
+    pub writer: NodeId,
     /// When the oldest of them was executed, in virtual microseconds.
     pub oldest_us: u64,
     pub count: u64,
@@ -82,9 +83,9 @@ impl Ledger {
     }
 
     /// Whether a write is not in a node's memory.
-    pub(crate) fn lacks(&self, node: u32, write: WriteRef) -> bool {
+    pub(crate) fn lacks(&self, node: NodeId, write: WriteRef) -> bool {
         let route = self.moves.route(self.with_current_position(write).pos, write.key);
-        !route.settled && self.nodes.get(node as usize).is_some_and(|known| !route.is_in(&known.memory))
+        !route.settled && self.nodes.get(node.index()).is_some_and(|known| !route.is_in(&known.memory))
     }
 
     /// Whether no node has a write in its memory.
@@ -95,14 +96,14 @@ impl Ledger {
 
     /// Returns the acknowledged writes that a node lacks. For a single key, a write counts only if it is
     /// newer than every write to that key that the node has.
-    pub(crate) fn missed(&self, node: u32, scope: Scope) -> Option<Missed> {
-        let known = self.nodes.get(node as usize)?;
+    pub(crate) fn missed(&self, node: NodeId, scope: Scope) -> Option<Missed> {
+        let known = self.nodes.get(node.index())?;
         let key = if let Scope::Key(db, key) = scope { Some(KeyId::of(&(db, key.into()))) } else { None };
 
         // Search only the lines of this node's shard. Other shards and unrelated servers have other keys.
         let is_related = |id: LineId| {
             let line = &self.lines.all[id];
-            let follows = self.nodes.get(line.node as usize).and_then(|writer| writer.follows);
+            let follows = self.nodes.get(line.node.index()).and_then(|writer| writer.follows);
             let shares = |line: LineId| known.memory.reach(line).is_some();
             [Some(node), known.follows].contains(&Some(line.node))
                 || follows == Some(node)
@@ -195,7 +196,7 @@ impl Verdicts<'_> {
         let verdict = self.survey.verdict(write.pos.line, &write.write());
         (verdict.status == Status::Lost).then(|| match archived {
             Some(gone) => gone.told(),
-            None => self.survey.cause(write.pos.line, &write.write(), &verdict).1.clone(),
+            None => self.survey.cause(write.pos.line, &write.write(), &verdict).cause.clone(),
         })
     }
 

@@ -18,6 +18,7 @@ use super::moves::Route;
 use super::owners::{Owners, Serving, masters};
 use super::{Holds, Ledger, Risk, Status};
 use crate::sim::machines::trace::TraceHash;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::named_masters;
 use crate::sim::processes::process::Process;
 use smallvec::SmallVec;
@@ -42,9 +43,9 @@ struct VerdictKey {
 /// A write's status and owner, and the datasets that have it.
 pub(super) struct Verdict {
     pub status: Status,
-    pub owner: Option<u32>,
+    pub owner: Option<NodeId>,
     /// The datasets that have the write, in order.
-    pub held: Vec<(u32, Holds)>,
+    pub held: Vec<(NodeId, Holds)>,
     cause: OnceCell<Found>,
 }
 
@@ -52,14 +53,14 @@ pub(super) struct Verdict {
 pub(super) struct Survey<'a> {
     pub ledger: &'a Ledger,
     pub procs: &'a [Process],
-    pub datasets: Vec<(u32, Holds, Holding)>,
+    pub datasets: Vec<(NodeId, Holds, Holding)>,
     /// For each line, the datasets that have a part of it.
     holders: OrdMap<LineId, OrdSet<usize>>,
     /// Sorted. Each is the end of a piece.
     borders: Vec<Pos>,
     owners: Owners,
     /// For each server that Sentinels watch, the node that they consider its master.
-    named: OrdMap<u32, u32>,
+    named: OrdMap<NodeId, NodeId>,
     /// The keys whose value a damaged file has changed.
     pub spoiled: OrdSet<KeyId>,
     /// A hash of the inputs that all blocks share. A block's cached groups are valid only while it is
@@ -189,7 +190,7 @@ impl<'a> Survey<'a> {
         let holders: OrdSet<usize> =
             lines.filter_map(|line| self.holders.get(&line)).flatten().copied().collect();
         let datasets = holders.into_iter().map(|number| &self.datasets[number]);
-        let held: Vec<(u32, Holds)> = datasets
+        let held: Vec<(NodeId, Holds)> = datasets
             .filter(|(.., holding)| route.is_in(holding))
             .map(|&(node, kind, _)| (node, kind))
             .collect();
@@ -200,8 +201,8 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns the status of a write that is in the datasets `held`.
-    pub fn status(&self, owner: Option<u32>, held: &[(u32, Holds)]) -> Status {
-        let in_memory = |node: u32| held.contains(&(node, Holds::Memory));
+    pub fn status(&self, owner: Option<NodeId>, held: &[(NodeId, Holds)]) -> Status {
+        let in_memory = |node: NodeId| held.contains(&(node, Holds::Memory));
         let owner = match owner {
             _ if held.is_empty() => return Status::Lost,
             None => return Status::AtRisk(Risk::NoOwner),
@@ -209,10 +210,10 @@ impl<'a> Survey<'a> {
             Some(owner) => owner,
         };
 
-        let shard = (0..)
+        let shard = NodeId::all()
             .zip(&self.ledger.nodes)
             .filter(|&(node, known)| node == owner || known.follows == Some(owner))
-            .filter(|&(node, _)| !self.procs[node as usize].removed);
+            .filter(|&(node, _)| !self.procs[node].removed);
 
         // The lead is positive if a majority of the shard has the write in memory.
         let lead: i32 = shard.map(|(node, _)| if in_memory(node) { 1 } else { -1 }).sum();
@@ -225,13 +226,13 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns true if the Sentinels consider another running server to be the master.
-    pub fn is_replaced(&self, server: u32) -> bool {
+    pub fn is_replaced(&self, server: NodeId) -> bool {
         self.named.get(&server).is_some_and(|&master| master != server)
     }
 
     /// Returns the master that clients would ask for the write's key.
-    fn owner(&self, route: &Route, held: &[(u32, Holds)]) -> Option<u32> {
-        let has_write = |node: &u32| held.contains(&(*node, Holds::Memory));
+    fn owner(&self, route: &Route, held: &[(NodeId, Holds)]) -> Option<NodeId> {
+        let has_write = |node: &NodeId| held.contains(&(*node, Holds::Memory));
         let latest_pos = route.hops.iter().rfind(|hop| hop.arrives).map_or(route.pos, |hop| hop.pos);
         let writer = self.ledger.lines.all[latest_pos.line].node;
         let by_slot = self.ledger.lines.all[route.pos.line].clustered && route.key < KeyId::NONE;
@@ -242,14 +243,15 @@ impl<'a> Survey<'a> {
 
         // No slot decides, so choose among the masters by their data.
         let masters = masters(self.procs).filter(|(_, node)| !by_slot || node.cluster().is_none());
-        let masters: Vec<u32> =
+        let masters: Vec<NodeId> =
             masters.map(|(index, _)| index).filter(|&index| !self.is_replaced(index)).collect();
-        let reach = |node: u32| self.ledger.nodes[node as usize].memory.reach(latest_pos.line);
+        let reach = |node: NodeId| self.ledger.nodes[node].memory.reach(latest_pos.line);
         let related = masters.iter().copied().filter(|node| has_write(node) || reach(*node).is_some());
 
         // Prefer a master that has the write, and then the one that has the most of the writer's line.
-        let rank =
-            |node: &u32| (has_write(node), has_write(node) && *node == writer, reach(*node), *node == writer);
+        let rank = |node: &NodeId| {
+            (has_write(node), has_write(node) && *node == writer, reach(*node), *node == writer)
+        };
         let named = self.named.get(&writer).copied().filter(|node| masters.contains(node));
         related
             .max_by_key(rank)
@@ -259,10 +261,10 @@ impl<'a> Survey<'a> {
 
     /// Returns the nodes that may have replaced `node`: itself, its master, that node's master and so on,
     /// and finally the replica that was promoted in its place.
-    fn successor_candidates(&self, node: u32) -> impl Iterator<Item = u32> {
+    fn successor_candidates(&self, node: NodeId) -> impl Iterator<Item = NodeId> {
         let nodes = &self.ledger.nodes;
         let followed =
-            std::iter::successors(Some(node), |&node| nodes.get(node as usize)?.follows).take(nodes.len());
+            std::iter::successors(Some(node), |&node| nodes.get(node.index())?.follows).take(nodes.len());
         followed.chain([self.ledger.past.successor(node)])
     }
 }

@@ -34,6 +34,7 @@ use super::holding::{Holding, KeyId, Pos, Span};
 use super::moves::Hop;
 use crate::node::Node;
 use crate::note::{Change, DbKey, Transferred};
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::process::Process;
 use crate::version::{Defect, Version};
 use std::collections::{BTreeMap, VecDeque};
@@ -83,10 +84,10 @@ impl LossyImport {
 
 impl Ledger {
     /// Records that the source, the node with this index, has taken a snapshot of these keys.
-    pub(super) fn export_began(&mut self, index: u32, node: &Node, job: String, keys: &[DbKey]) {
+    pub(super) fn export_began(&mut self, index: NodeId, node: &Node, job: String, keys: &[DbKey]) {
         let names_of =
             |key| (KeyId::of(key), self.moves.with_former_names(std::slice::from_ref(key), node.databases()));
-        let snapshot = self.nodes[index as usize].memory.clone();
+        let snapshot = self.nodes[index].memory.clone();
 
         // If the ledger has seen no change on the source, no hop will need the names.
         let names =

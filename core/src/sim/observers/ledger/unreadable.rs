@@ -11,6 +11,7 @@
 
 use super::survey::{Survey, Verdict};
 use super::{Holds, Risk, Status};
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::observers::watch::Watch;
 use crate::sim::processes::hosts::Hosts;
@@ -31,7 +32,7 @@ pub(crate) struct Unreadable {
 /// A node that lacks some writes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct LackingNode {
-    node: u32,
+    node: NodeId,
     /// See [`Unreadable::is_stranded`].
     is_stranded: bool,
 }
@@ -40,7 +41,7 @@ struct LackingNode {
 #[derive(Clone, Default)]
 struct MissingWrites {
     count: u64,
-    holders: OrdSet<u32>,
+    holders: OrdSet<NodeId>,
 }
 
 impl fmt::Display for Unreadable {
@@ -65,23 +66,23 @@ pub(crate) fn is_frozen(process: &Process) -> bool {
 impl Survey<'_> {
     /// Returns the owner if it lacks a write that others have. If there is no owner or it is frozen, returns a node of the shard that
     /// lacks the write.
-    fn lacking(&self, verdict: &Verdict) -> Option<u32> {
-        let is_served = verdict.owner.is_some_and(|owner| !is_frozen(&self.procs[owner as usize]));
+    fn lacking(&self, verdict: &Verdict) -> Option<NodeId> {
+        let is_served = verdict.owner.is_some_and(|owner| !is_frozen(&self.procs[owner]));
         match verdict.status {
             Status::AtRisk(Risk::Stranded) => verdict.owner,
             Status::AtRisk(_) if !is_served => {
-                let master_of = |node: u32| self.ledger.nodes[node as usize].follows.unwrap_or(node);
+                let master_of = |node: NodeId| self.ledger.nodes[node].follows.unwrap_or(node);
                 let masters = verdict.held.iter().map(|&(node, _)| master_of(node));
                 // A promoted replica no longer follows its old master, but it is still of that shard.
-                let masters: OrdSet<u32> =
+                let masters: OrdSet<NodeId> =
                     masters.flat_map(|master| [master, self.ledger.past.successor(master)]).collect();
-                let lacks = |(node, process): (u32, &Process)| {
+                let lacks = |(node, process): (NodeId, &Process)| {
                     let is_up = process.node().is_some_and(|running| !running.loading());
                     let place = if is_up { Holds::Memory } else { Holds::Cache };
                     let in_shard = !process.removed && masters.contains(&master_of(node));
                     (in_shard && !verdict.held.contains(&(node, place))).then_some(node)
                 };
-                (0..).zip(self.procs).find_map(lacks)
+                NodeId::all().zip(self.procs).find_map(lacks)
             }
             _ => None,
         }
@@ -104,7 +105,7 @@ impl Watch {
             }
         }
 
-        let name = |node: u32| hosts.procs[node as usize].name.clone();
+        let name = |node: NodeId| hosts.procs[node].name.clone();
         let mut all = Vec::new();
         for (LackingNode { node, is_stranded }, MissingWrites { count, holders }) in found {
             let holders = holders.into_iter().map(name).collect();
@@ -118,30 +119,30 @@ impl Watch {
     pub fn unreplicated_writes(
         &self,
         hosts: &Hosts,
-        is_exempt: &dyn Fn(u32, u32, u64) -> bool,
-    ) -> Option<(u64, u32)> {
+        is_exempt: &dyn Fn(NodeId, NodeId, u64) -> bool,
+    ) -> Option<(u64, NodeId)> {
         let survey = self.survey(hosts)?;
         let mut count = 0;
         let mut replica = None;
         for (line, block) in survey.blocks() {
             for group in survey.groups(line, block).iter() {
                 let verdict = survey.verdict(line, &group.first);
-                let has = |node: u32| verdict.held.contains(&(node, Holds::Memory));
+                let has = |node: NodeId| verdict.held.contains(&(node, Holds::Memory));
                 let Some(owner) =
                     verdict.owner.filter(|&owner| has(owner) && survey.lacking(&verdict).is_none())
                 else {
                     continue;
                 };
 
-                let lacks = |&node: &u32| {
+                let lacks = |&node: &NodeId| {
                     // A Sentinel promotes a replica before it names that replica as the master.
-                    let follows = survey.ledger.nodes[node as usize].follows;
+                    let follows = survey.ledger.nodes[node].follows;
                     follows.map_or(survey.ledger.past.successor(owner) == node, |master| master == owner)
-                        && !hosts.procs[node as usize].removed
+                        && !hosts.procs[node].removed
                         && !has(node)
                         && !is_exempt(owner, node, group.first.at_us)
                 };
-                if let Some(node) = (0..hosts.procs.len() as u32).find(lacks) {
+                if let Some(node) = hosts.ids().find(lacks) {
                     count += group.count;
                     replica = Some(node);
                 }

@@ -9,7 +9,7 @@ use crate::sim::processes::process::Process;
 use vitrine_collections::OrdMap;
 
 /// Returns true if another master claims a slot of this one with a higher epoch.
-fn is_superseded(node: &Node, others: &[(u32, &Node)]) -> bool {
+fn is_superseded(node: &Node, others: &[(NodeId, &Node)]) -> bool {
     let Some(me) = node.cluster().map(|cluster| cluster.myself()) else { return false };
     let mut others = others.iter().filter_map(|(_, other)| Some(other.cluster()?.myself()));
     let first = me.slots.iter().next();
@@ -19,11 +19,11 @@ fn is_superseded(node: &Node, others: &[(u32, &Node)]) -> bool {
 }
 
 /// A node of a shard.
-type Entry<'a> = (u32, &'a Process, &'a Member);
+type Entry<'a> = (NodeId, &'a Process, &'a Member);
 
 /// Returns the masters of a shard that serve data and have not been replaced.
-fn masters_of<'a>(shard: &[Entry<'a>], named: &OrdMap<u32, u32>) -> Vec<(u32, &'a Node)> {
-    let is_named = |index: &u32| named.get(index).is_none_or(|master| master == index);
+fn masters_of<'a>(shard: &[Entry<'a>], named: &OrdMap<NodeId, NodeId>) -> Vec<(NodeId, &'a Node)> {
+    let is_named = |index: &NodeId| named.get(index).is_none_or(|master| master == index);
     let running = shard.iter().filter_map(|&(index, process, _)| Some((index, process.node()?)));
     let masters: Vec<_> = running.filter(|(index, node)| is_named(index) && node.serves_data()).collect();
     masters.iter().copied().filter(|(_, node)| !is_superseded(node, &masters)).collect()
@@ -35,7 +35,7 @@ pub(super) fn has_loaded(node: &Node) -> bool {
 }
 
 /// Returns the keys that the sample of a shard stands for: on its master, or without one on the node that could bring back the most.
-fn keys_of_shard(shard: &[Entry<'_>], named: &OrdMap<u32, u32>) -> u64 {
+fn keys_of_shard(shard: &[Entry<'_>], named: &OrdMap<NodeId, NodeId>) -> u64 {
     let masters = masters_of(shard, named);
     let keys = masters.iter().map(|(_, node)| node.sample_keys());
     let served = match masters.first() {
@@ -54,8 +54,8 @@ impl Sizes {
     fn sized_shards<'a>(&'a self, hosts: &'a Hosts) -> OrdMap<u32, Vec<Entry<'a>>> {
         let mut shards: OrdMap<u32, Vec<_>> = OrdMap::new();
         for (index, process) in hosts.present() {
-            if let Some(member) = self.members.get(index.0 as usize) {
-                shards.entry(member.shard).or_default().push((index.0, process, member));
+            if let Some(member) = self.members.get(index.index()) {
+                shards.entry(member.shard).or_default().push((index, process, member));
             }
         }
         shards
@@ -67,7 +67,7 @@ impl Sizes {
         self.sized_shards(hosts).values().any(|shard| {
             let masters = masters_of(shard, &named);
             // The masters of a cluster serve different slots.
-            masters.iter().any(|it| it.0 == node.0 && (masters.len() == 1 || it.1.config().cluster_enabled))
+            masters.iter().any(|it| it.0 == node && (masters.len() == 1 || it.1.config().cluster_enabled))
         })
     }
 

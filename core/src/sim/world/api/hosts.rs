@@ -380,7 +380,7 @@ impl World {
 
     /// The master that the running Sentinels name in the group of a server. That may be the server itself, and it may be off.
     pub fn named_master(&self, server: u32) -> Option<u32> {
-        named_masters::named_master(&self.hosts, server)
+        named_masters::named_master(&self.hosts, NodeId(server)).map(|master| master.0)
     }
 
     /// Returns how many of the declared keys are lost. Keys that commands or eviction removed are not, unless they have returned since.

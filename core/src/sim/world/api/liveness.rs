@@ -5,7 +5,7 @@ use crate::sim::world::World;
 
 /// Returns why the cluster is unhealthy, or `None` if it is healthy.
 pub fn trouble(world: &World) -> Option<String> {
-    first_trouble(&world.hosts.procs, |index| world.hosts.procs[index as usize].node())
+    first_trouble(&world.hosts.procs, |index| world.hosts.procs[index].node())
 }
 
 /// Returns the time until which a process is delayed by work that it began during a fault, if any. A turn's

@@ -136,7 +136,7 @@ pub fn fill(column: &mut Column, writes: &Sequence, nodes: &[u32]) {
         column.waited += waited;
         column.confirmed += confirmed;
         for (node, place) in batch.held() {
-            let Some(row) = nodes.iter().position(|it| it == node) else { continue };
+            let Some(row) = nodes.iter().position(|&it| it == node) else { continue };
             let cell = &mut column.cells[row];
             match place {
                 Holds::Memory => cell.memory += count,

@@ -155,8 +155,8 @@ impl<'a> Sequence<'a> {
         let end = self.entries[newest].numbers.end;
         let is_exposed = |batch: &Batch<'a>| {
             let is_fragile =
-                |&(node, place): &(u32, Holds)| node == writer && (is_replicated || place != Holds::Durable);
-            !batch.held().is_empty() && batch.held().iter().all(is_fragile)
+                |(node, place): (u32, Holds)| node == writer && (is_replicated || place != Holds::Durable);
+            batch.held().next().is_some() && batch.held().all(is_fragile)
         };
         let acknowledged = self.entries.iter().rev().filter(|entry| entry.batch.is_acknowledged);
         acknowledged

@@ -53,7 +53,7 @@ impl<'a> Shards<'a> {
     /// Returns the shard that has a batch now. That need not be its writer's, because writes move with their
     /// slot.
     pub fn of_batch(&self, batch: &Batch) -> u16 {
-        let node = batch.owner.or(batch.held().first().map(|&(node, _)| node)).unwrap_or(batch.writer);
+        let node = batch.owner.or(batch.held().next().map(|(node, _)| node)).unwrap_or(batch.writer);
         self.shard_by_node[node as usize]
     }
 

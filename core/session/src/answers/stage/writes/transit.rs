@@ -28,7 +28,7 @@ pub fn add(world: &World, cluster: &Cluster, writes: &Sequence, nodes: &[u32], c
 
         let transit = |number: u64| {
             let (batch, write) = writes.get(number)?;
-            let has = |node: u32| batch.held().contains(&(node, Holds::Memory));
+            let has = |node: u32| batch.is_held(node, Holds::Memory);
             // The kernel still delivers what a killed master had sent.
             let was_sent = batch.writer == master && world.node_at(master).is_none();
             if has(replica) || !(has(master) || was_sent) {

@@ -37,7 +37,7 @@ pub fn loss_titles(world: &World, writes: &Sequence, range: &Range<u64>) -> [Str
 /// Returns the long and short titles for a range of writes that one failure would lose.
 pub fn risk_titles(world: &World, writes: &Sequence, range: &Range<u64>, is_replicated: bool) -> [String; 2] {
     let count = columns::count(range, writes, &[]).acknowledged;
-    let is_in_memory = |batch: &Batch| batch.held().iter().all(|&(_, place)| place == Holds::Memory);
+    let is_in_memory = |batch: &Batch| batch.held().all(|(_, place)| place == Holds::Memory);
     match writes.batches(range).next_back() {
         Some(batch) if is_replicated => {
             titles(count, &format!("only on {}", world.name_of_host(batch.writer)))
@@ -133,7 +133,7 @@ pub fn rows(world: &World, writes: &Sequence, nodes: &[u32], loss: Option<&Range
     let row = |&node: &u32| {
         // `Some(None)` means that the place lacks the writes, but no recorded event erased them there.
         let last_erasure = |place: Holds| {
-            let lacking = || lost.iter().filter(|batch| !batch.held().contains(&(node, place)));
+            let lacking = || lost.iter().filter(|batch| !batch.is_held(node, place));
             let [first, last] = [lacking().next()?, lacking().next_back()?].map(|batch| {
                 writes.ledger.erasures(batch).into_iter().rfind(|(event, _)| event.node == node)
             });
@@ -144,9 +144,7 @@ pub fn rows(world: &World, writes: &Sequence, nodes: &[u32], loss: Option<&Range
 
         // The ledger forgets the events of compacted writes.
         let is_unreached = |batch: &&Batch| {
-            !batch.is_compacted
-                && batch.writer != node
-                && batch.held().iter().all(|&(holder, _)| holder != node)
+            !batch.is_compacted && batch.writer != node && batch.held().all(|(holder, _)| holder != node)
         };
 
         let running = world.node_at(node).map(|node| node.config());

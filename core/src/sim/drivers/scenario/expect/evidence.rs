@@ -11,6 +11,7 @@ use super::{Found, code, facts, found};
 use crate::sim::clients::workload::FOLLOWED_PER_SECOND;
 use crate::sim::model::Op;
 use crate::sim::model::ids::ClientId;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::observers::calls::{CallerKind, Report};
 use crate::sim::observers::ledger::CauseKind;
@@ -69,28 +70,28 @@ pub(super) fn survives_failover(world: &World, limit: u64) -> Found {
     let is_application =
         |host| world.clients.all.iter().any(|entry| entry.is_application() && entry.link.host == host);
     // A fault of the host itself, such as its pause, says nothing about the master.
-    let reaches = |host: u32, master: u32| {
+    let reaches = |host: u32, master: NodeId| {
         let own = Some(world.name_of_host(host));
-        world.faults_between(host, master).iter().all(|entry| entry.fault.node().as_deref() == own)
+        world.faults_between(host, master.0).iter().all(|entry| entry.fault.node().as_deref() == own)
     };
 
     // Whether a replica may lack a write from `at_us` without that counting against the limit.
-    let is_exempt = |master: u32, replica: u32, at_us: u64| {
-        if world.hosts.procs[replica as usize].life != Life::Running {
+    let is_exempt = |master: NodeId, replica: NodeId, at_us: u64| {
+        if world.hosts.procs[replica].life != Life::Running {
             // When it returns, it catches up with a reachable master, but may replace any other.
             let mut hosts = 0..world.hosts.net.hosts.len() as u32;
             return !is_healing()
-                && hosts.all(|host| host == master || is_application(host) || reaches(host, master));
+                && hosts.all(|host| host == master.0 || is_application(host) || reaches(host, master));
         }
         at_us + IN_FLIGHT_US > world.now_us()
-            && world.faults_between(replica, master).is_empty()
+            && world.faults_between(replica.0, master.0).is_empty()
             && !is_healing()
     };
 
     match world.watch.unreplicated_writes(&world.hosts, &is_exempt) {
         Some((count, replica)) if count > limit => Err(format!(
             "{} lacks {count} of the acknowledged writes, so a failover can still lose them. End the faults, and wait until `whole`",
-            world.name_of_host(replica)
+            world.hosts.name_of(replica)
         )),
         _ => Ok(()),
     }

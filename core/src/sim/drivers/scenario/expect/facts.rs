@@ -9,6 +9,7 @@ use crate::event::Opinion;
 use crate::node::Node;
 use crate::resp::Value;
 use crate::sim::clients::workload::stats::WorkloadStats;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::life::Life;
 use crate::sim::observers::calls::{Caller, Tally};
 use crate::sim::observers::ledger::{Summary, is_frozen};
@@ -60,7 +61,7 @@ pub(super) fn owner_of_bytes<'a>(world: &'a World, key: &[u8]) -> Result<&'a str
     };
 
     let named = named_masters::serving(&world.hosts.procs);
-    let present = (0..)
+    let present = NodeId::all()
         .zip(&*world.hosts.procs)
         .filter(|(index, _)| named.get(index).is_none_or(|master| master == index));
     let claims = present.filter_map(|(_, process)| claim(process));

@@ -56,7 +56,7 @@ pub(super) fn check_one_master(world: &World) -> Found {
     let mut count = 0;
     for (id, process) in world.hosts.present() {
         let is_master = process.node().is_some_and(|node| node.cluster().is_none() && !node.is_replica());
-        let is_replaced = serving.get(&id.0).is_some_and(|&master| master != id.0);
+        let is_replaced = serving.get(&id).is_some_and(|&master| master != id);
         count += usize::from(is_master && !is_replaced);
     }
     found(count <= 1, || "there are several masters, so name a node with `on`".into())

@@ -7,36 +7,37 @@ use super::declare::Choice;
 use super::{Found, SentinelState, facts, found};
 use crate::sentinel::FailoverState;
 use crate::sentinel::view::MasterView;
+use crate::sim::model::ids::NodeId;
 use crate::sim::model::program::ProgramKind;
 use crate::sim::world::World;
 
-fn index_of(world: &World, sentinel: &str) -> Result<u32, String> {
+fn index_of(world: &World, sentinel: &str) -> Result<NodeId, String> {
     let kind = facts::process(world, sentinel)?.kind;
-    let index = world.node_index(sentinel).filter(|_| kind == ProgramKind::Sentinel);
+    let index = world.hosts.node_index(sentinel).filter(|_| kind == ProgramKind::Sentinel);
     index.ok_or_else(|| format!("{sentinel} runs {}; name a Sentinel", kind.name()))
 }
 
 /// Returns a Sentinel's view of a monitored master.
 fn master_view(world: &World, sentinel: &str, name: Option<&str>) -> Result<MasterView, String> {
     let index = index_of(world, sentinel)?;
-    world.sentinel_node(index).ok_or_else(|| format!("{sentinel} is not running"))?;
+    world.hosts.sentinel_node(index).ok_or_else(|| format!("{sentinel} is not running"))?;
     let unknown = || {
         format!("{sentinel} monitors no master{}", name.map(|name| format!(" `{name}`")).unwrap_or_default())
     };
-    world.sentinel_belief(index, name).ok_or_else(unknown)
+    world.hosts.sentinel_belief(index, name).ok_or_else(unknown)
 }
 
 /// Returns the node that a Sentinel reports as the master, or `host:port` if no node has that address.
 fn master_for(world: &World, sentinel: &str, name: Option<&str>) -> Result<String, String> {
     let place = master_view(world, sentinel, name)?.address;
-    let node = world.node_at_place(&place).map(|node| world.name_of_host(node).to_owned());
+    let node = world.hosts.node_at_place(&place).map(|node| world.hosts.name_of(node).to_owned());
     Ok(node.unwrap_or_else(|| format!("{}:{}", place.0, place.1)))
 }
 
 /// Returns the running Sentinels that monitor this master.
 fn monitoring<'a>(world: &'a World, name: Option<&str>) -> Vec<&'a str> {
-    let indexes = world.sentinels().filter(|&index| world.sentinel_belief(index, name).is_some());
-    indexes.map(|index| world.name_of_host(index)).collect()
+    let indexes = world.hosts.sentinels().filter(|&index| world.hosts.sentinel_belief(index, name).is_some());
+    indexes.map(|index| world.hosts.name_of(index)).collect()
 }
 
 /// Checks that a Sentinel reports `node` as the master.
@@ -49,7 +50,7 @@ pub(super) fn says(world: &World, sentinel: &str, node: &str, name: Option<&str>
 pub(super) fn is(world: &World, sentinel: &str, state: SentinelState, name: Option<&str>) -> Found {
     let master = master_view(world, sentinel, name)?;
     let step = master.failover.as_ref().map(|failover| failover.state);
-    let tilt = world.sentinel_view(index_of(world, sentinel)?).and_then(|view| view.tilt_left_ms);
+    let tilt = world.hosts.sentinel_view(index_of(world, sentinel)?).and_then(|view| view.tilt_left_ms);
 
     let states = [
         (SentinelState::Ok, !master.is_subjectively_down),
@@ -99,9 +100,9 @@ pub(super) fn have_replaced(world: &World, node: &str, name: Option<&str>) -> Fo
 
 /// Checks that the Sentinels agree on their masters, reach every server and each other, and know every replica.
 pub(super) fn are_whole(world: &World) -> Found {
-    for index in world.sentinels() {
-        let sentinel = world.name_of_host(index);
-        let view = world.sentinel_view(index).ok_or_else(|| format!("{sentinel} is not running"))?;
+    for index in world.hosts.sentinels() {
+        let sentinel = world.hosts.name_of(index);
+        let view = world.hosts.sentinel_view(index).ok_or_else(|| format!("{sentinel} is not running"))?;
         found(view.tilt_left_ms.is_none(), || format!("{sentinel} is in TILT"))?;
 
         for master in view.masters {
@@ -125,14 +126,15 @@ pub(super) fn are_whole(world: &World) -> Found {
 
 /// Checks that a Sentinel lists exactly the nodes that replicate from `master`, and has heard from each.
 fn check_replica_list(world: &World, sentinel: &str, view: &MasterView, master: &str) -> Found {
-    for node in 0..world.hosts.procs.len() as u32 {
-        let name = world.name_of_host(node);
-        let entry = view.replicas.iter().find(|entry| world.node_at_place(&entry.address) == Some(node));
-        found(!world.is_removed(node) || entry.is_none(), || {
+    for node in world.hosts.ids() {
+        let name = world.hosts.name_of(node);
+        let entry =
+            view.replicas.iter().find(|entry| world.hosts.node_at_place(&entry.address) == Some(node));
+        found(!world.hosts.is_removed(node) || entry.is_none(), || {
             format!("{sentinel} still lists {name}, which was removed; send it SENTINEL RESET")
         })?;
 
-        let is_replica = world.master_followed_by(node) == world.node_index(master);
+        let is_replica = world.hosts.master_followed_by(node) == world.hosts.node_index(master);
         let is_listed_correctly = match entry {
             Some(entry) => is_replica && entry.run_id.is_some() && !entry.says_master,
             None => !is_replica,

@@ -1,7 +1,7 @@
 //! Executes an action or types a line, and records what the rule of evidence needs to know about it.
 
 use super::goals::Goal;
-use super::no_effect::{check_before, configures_arbitrary_node, is_neutral};
+use super::no_effect::{changes_arbitrary_node, check_before, is_neutral};
 use super::redis_line::{RedisLine, SLOT_MIGRATION};
 use super::sent_bytes::SentBytes;
 use super::{Drive, Origin, Script};
@@ -124,7 +124,7 @@ impl Script {
         }
 
         self.follow_line(world, step, &line, intent, &done);
-        if self.origin == Origin::Scenario && configures_arbitrary_node(world, what, &line) {
+        if self.origin == Origin::Scenario && changes_arbitrary_node(world, what, &line) {
             let why = "it changes only one node of the cluster. Use `each>`, or name the node";
             self.report(step, world.now_us(), why.into());
         }

@@ -55,7 +55,7 @@ struct Started {
     line: u64,
     typed_us: u64,
     /// The server that received it, and its process.
-    node: Option<u32>,
+    node: Option<NodeId>,
     pid: Option<u32>,
     has_reply: bool,
     status: Status,
@@ -164,7 +164,7 @@ impl Script {
 
         let words = line.words();
         let node = match terminal.own() {
-            Some(address) => world.node_at_place(address),
+            Some(address) => world.hosts.node_at_place(address),
             None => peer_of(world, id.0),
         };
         let operation = Operation::of(&words, &line.args, world, node);
@@ -249,6 +249,6 @@ fn reports_failure(log_line: &str) -> bool {
     FAILURE_WORDS.iter().any(|word| text.contains(word))
 }
 
-fn pid_of(world: &World, node: Option<u32>) -> Option<u32> {
-    node.map(|node| world.hosts.procs[NodeId(node)].pid)
+fn pid_of(world: &World, node: Option<NodeId>) -> Option<u32> {
+    node.map(|node| world.hosts.procs[node].pid)
 }

@@ -28,7 +28,7 @@ pub(super) struct LogMarks {
 /// The saves, or the rewrites, that a scenario has requested from one node.
 #[derive(Clone)]
 struct Runs {
-    node: u32,
+    node: NodeId,
     kind: Discriminant<Operation>,
     /// The numbers of the log lines between the first request and the latest. Empty until the second request.
     earlier_lines: Range<u64>,
@@ -36,7 +36,7 @@ struct Runs {
 
 impl Script {
     /// Call this when a step requests an operation.
-    pub(super) fn mark_operation(&mut self, world: &World, step: usize, node: u32, operation: &Operation) {
+    pub(super) fn mark_operation(&mut self, world: &World, step: usize, node: NodeId, operation: &Operation) {
         // A request that is expected to fail starts nothing, so the previous one's lines stay valid. A step that
         // repeats with `every` sets no mark either.
         let is_rejected = self.reply_checks(step).any(|check| matches!(check, Condition::Error { .. }));
@@ -82,9 +82,9 @@ impl Script {
     }
 
     /// Returns the node whose log the current step checks.
-    fn log_node(&self, world: &World) -> Option<u32> {
+    fn log_node(&self, world: &World) -> Option<NodeId> {
         let Condition::Log { node, .. } = self.condition_of(self.at)? else { return None };
-        world.node_index(node)
+        world.hosts.node_index(node)
     }
 
     pub(super) fn condition_of(&self, step: usize) -> Option<&Condition> {
@@ -94,6 +94,6 @@ impl Script {
 }
 
 /// Returns the number that the node's next log line will get.
-fn next_line(world: &World, node: u32) -> u64 {
-    world.hosts.procs[NodeId(node)].log.last().map_or(0, |line| line.number + 1)
+fn next_line(world: &World, node: NodeId) -> u64 {
+    world.hosts.procs[node].log.last().map_or(0, |line| line.number + 1)
 }

@@ -5,7 +5,6 @@ use super::goals::Goal;
 use super::redis_line::RedisLine;
 use crate::resp::quoting::split_args;
 use crate::sim::clients::command::keys_read;
-use crate::sim::clients::terminal::NO_ANSWER;
 use crate::sim::drivers::scenario::expect::{
     Compare, Condition, Expect, Figure, Found, KeyState, ProcessState,
 };
@@ -38,14 +37,14 @@ const DELETIONS: [&str; 13] = [
 pub(super) fn check(condition: &Condition, world: &World, console: &Console) -> Found {
     use Condition as C;
     let answers = console.answers(world).unwrap_or_default();
-    let mut errors = answers.iter().filter(|(_, answer)| answer.error).map(|(_, answer)| &answer.text);
+    let mut errors = answers.iter().filter(|(_, answer)| answer.error);
 
     let unintended_error = match condition {
         // An error often quotes the command, and so matches a pattern that was meant for its result.
         C::ReplyLike { .. } => errors.next(),
         // After a timeout, the server may still execute the command.
-        C::Error { pattern: None } => errors.find(|text| {
-            text.starts_with(NO_ANSWER) || MISTAKES.iter().any(|mistake| text.contains(mistake))
+        C::Error { pattern: None } => errors.find(|(whom, answer)| {
+            console.has_timed_out(world, whom) || MISTAKES.iter().any(|mistake| answer.text.contains(mistake))
         }),
 
         C::Replicas { compare, count: 0, .. }
@@ -66,8 +65,8 @@ pub(super) fn check(condition: &Condition, world: &World, console: &Console) -> 
         }
         _ => None,
     };
-    unintended_error.map_or(Ok(()), |text| {
-        Err(format!("the reply is {text:?}. If that is intended, use `expect error like`"))
+    unintended_error.map_or(Ok(()), |(_, answer)| {
+        Err(format!("the reply is {:?}. If that is intended, use `expect error like`", answer.text))
     })
 }
 

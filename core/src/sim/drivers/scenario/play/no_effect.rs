@@ -141,7 +141,7 @@ fn check_new_version(world: &World, op: &Op) -> Option<StepResult> {
 
 /// Returns true for a line such as `cluster> CONFIG SET` in a Redis Cluster. It changes only the node that redis-cli
 /// happens to be connected to.
-pub(super) fn configures_arbitrary_node(world: &World, command: &Command, line: &RedisLine) -> bool {
+pub(super) fn changes_arbitrary_node(world: &World, command: &Command, line: &RedisLine) -> bool {
     let servers = world.hosts.data_procs().filter_map(Process::node);
     matches!(command, Command::Say { whom: Whom::Cluster, .. })
         && matches!(
@@ -172,7 +172,7 @@ pub(super) fn of_line(world: &World, terminal: u32, line: &RedisLine) -> Option<
     }
 
     let node = peer_of(world, terminal)?;
-    let server = world.node_at(node)?;
+    let server = world.hosts.node_at(node)?;
     let is_same_master = match words[..] {
         ["replicaof" | "slaveof", "no", "one"] => {
             return (!server.is_replica()).then_some("the node was a master already");
@@ -181,7 +181,9 @@ pub(super) fn of_line(world: &World, terminal: u32, line: &RedisLine) -> Option<
             let link = server.status().master?;
             link.host.eq_ignore_ascii_case(host) && port.parse() == Ok(link.port)
         }
-        ["cluster", "replicate", id] => world.hosts.node_of_id(id)?.0 == world.master_followed_by(node)?,
+        ["cluster", "replicate", id] => {
+            world.hosts.node_of_id(id)? == world.hosts.master_followed_by(node)?
+        }
         _ => false,
     };
     is_same_master.then_some("the node had that master already")

@@ -5,6 +5,7 @@ use super::redis_line::RedisLine;
 use crate::node::Node;
 use crate::sentinel::view::{MasterView, Place};
 use crate::sim::drivers::scenario::expect::{Compare, Condition};
+use crate::sim::model::ids::NodeId;
 use crate::sim::world::World;
 
 /// How long a server may try to connect before that counts as a failure. Redis retries once a second, without end.
@@ -41,7 +42,7 @@ pub(super) struct SlotClaim {
 
 impl Operation {
     /// Returns the operation that a command will start on `node`. `words` are its `args` in lowercase.
-    pub fn of(words: &[&str], args: &[String], world: &World, node: Option<u32>) -> Option<Operation> {
+    pub fn of(words: &[&str], args: &[String], world: &World, node: Option<NodeId>) -> Option<Operation> {
         let has = |word: &str| words.contains(&word);
         Some(match words {
             ["cluster", "failover", ..] => Operation::ClusterFailover,
@@ -88,8 +89,8 @@ impl Operation {
     }
 
     /// Returns the status once the command has its reply, `age_us` after it was typed. `None` if the state is gone.
-    pub fn status(&self, world: &World, node: Option<u32>, age_us: u64) -> Option<Status> {
-        let server = node.and_then(|node| world.node_at(node));
+    pub fn status(&self, world: &World, node: Option<NodeId>, age_us: u64) -> Option<Status> {
+        let server = node.and_then(|node| world.hosts.node_at(node));
         let ended = |has_succeeded| if has_succeeded { Status::Succeeded } else { Status::Failed };
 
         Some(match self {
@@ -213,14 +214,16 @@ impl Operation {
     }
 }
 
-fn monitored(world: &World, sentinel: u32, master: &str) -> Option<MasterView> {
-    world.sentinel_view(sentinel)?.masters.into_iter().find(|view| view.name == master)
+fn monitored(world: &World, sentinel: NodeId, master: &str) -> Option<MasterView> {
+    world.hosts.sentinel_view(sentinel)?.masters.into_iter().find(|view| view.name == master)
 }
 
 fn meet_status(world: &World, server: &Node, address: &Place) -> Option<Status> {
     // The other node may announce another address than the one that it was met at.
-    let other =
-        world.node_of_address(&address.0, address.1).and_then(|other| world.node_at(other)?.cluster());
+    let other = world
+        .hosts
+        .node_of_address(&address.0, address.1)
+        .and_then(|other| world.hosts.node_at(other)?.cluster());
     let other_id = other.map(|cluster| cluster.myself().name.as_str());
 
     let mut status = Status::Failed;
@@ -236,7 +239,7 @@ fn meet_status(world: &World, server: &Node, address: &Place) -> Option<Status> 
 }
 
 fn slot_claims(world: &World) -> Vec<SlotClaim> {
-    let views = world.hosts.ids().filter_map(|node| world.node_at(node.0)?.cluster_view());
+    let views = world.hosts.ids().filter_map(|node| world.hosts.node_at(node)?.cluster_view());
     let masters = views.flat_map(|view| view.nodes).filter(|node| node.myself && !node.slots.is_empty());
     masters.map(|master| SlotClaim { epoch: master.config_epoch, slots: master.slots }).collect()
 }

@@ -145,7 +145,7 @@ pub(super) fn add_calls(testbed: &Testbed, facts: &mut Vec<Fact>) {
     let Some(report) = calls_of(testbed) else { return };
     for call in report.calls() {
         let mut add = |kind: Kind, outcome: &str| {
-            let server = call.last_node().map_or("", |node| testbed.world.name_of_host(node));
+            let server = call.last_node().map_or("", |node| testbed.world.hosts.name_of(node));
             let subject = subject_of(call) + &on_server(testbed, server);
             facts.push(Fact::new(kind, &subject, format!("{} {outcome}.", show_call(call))));
         };

@@ -139,7 +139,7 @@ impl Listener {
             Some(NetError::Eof) => "by the server",
             Some(error) => error.strerror(),
         };
-        let server = testbed.world.name_of_host(node);
+        let server = testbed.world.hosts.name_of(node);
         let at = show_time(at_us.saturating_sub(start_us) / 1000 * 1000);
         Some(format!(" The connection of {} to {server} was closed at {at} ({how}).", show_call(call)))
     }

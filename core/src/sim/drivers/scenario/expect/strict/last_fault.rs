@@ -8,6 +8,7 @@ use crate::sim::drivers::scenario::expect::{
 };
 use crate::sim::model::Op;
 use crate::sim::model::fault::Scope;
+use crate::sim::model::ids::NodeId;
 use crate::sim::world::World;
 use vitrine_collections::OrdSet;
 
@@ -24,9 +25,9 @@ pub(crate) struct LastFault {
     /// The greatest number of replicas before this or any earlier fault.
     pub(super) most_replicas: usize,
     /// The nodes that were a master before this or any earlier fault.
-    pub(super) masters: OrdSet<u32>,
+    pub(super) masters: OrdSet<NodeId>,
     /// The nodes that were running as replicas before this fault.
-    pub(super) replicas: OrdSet<u32>,
+    pub(super) replicas: OrdSet<NodeId>,
     loaded_keys: LoadedKeys,
 }
 
@@ -52,12 +53,12 @@ impl LastFault {
         let logs = world.hosts.procs.iter().map(|process| &process.log);
         let earlier_keys = previous.map(|fault| &fault.loaded_keys).filter(|keys| !keys.is_empty());
 
-        let is_master = |&node: &u32| world.node_at(node).is_some_and(|node| !node.is_replica());
+        let is_master = |&node: &NodeId| world.hosts.node_at(node).is_some_and(|node| !node.is_replica());
         let mut masters = previous.map(|fault| fault.masters.clone()).unwrap_or_default();
-        masters.extend(world.hosts.ids().map(|node| node.0).filter(is_master));
+        masters.extend(world.hosts.ids().filter(is_master));
 
-        let is_replica = |&node: &u32| world.node_at(node).is_some_and(|node| node.is_replica());
-        let replicas = world.hosts.ids().map(|node| node.0).filter(is_replica).collect();
+        let is_replica = |&node: &NodeId| world.hosts.node_at(node).is_some_and(|node| node.is_replica());
+        let replicas = world.hosts.ids().filter(is_replica).collect();
 
         LastFault {
             masters,
@@ -103,7 +104,7 @@ impl LastFault {
                 "the cluster is still forming, so it would be down without the fault too".into()
             }),
             C::Log { node, pattern } => {
-                let end = world.node_index(node).and_then(|node| self.log_ends.get(node as usize));
+                let end = world.hosts.node_index(node).and_then(|node| self.log_ends.get(node.index()));
                 let mut lines = world.log_after(node, end.copied().unwrap_or(0));
                 self.require(lines.any(|line| like(pattern, &line.text)), || {
                     format!("{node} has logged no such line")

@@ -3,6 +3,7 @@
 use crate::node::Node;
 use crate::resp::Value;
 use crate::sim::drivers::scenario::expect::{Found, found, short};
+use crate::sim::model::ids::NodeId;
 use crate::sim::world::World;
 use crate::store::slot::key_slot;
 
@@ -10,9 +11,9 @@ use crate::store::slot::key_slot;
 const KEYS_MAX: u32 = 110_000;
 
 /// Fails if a master would reject a write, or a replica a `PING`.
-pub(super) fn serves_clients(world: &World, index: u32) -> Found {
-    let Some(node) = world.node_at(index) else { return Ok(()) };
-    let name = world.name_of_host(index);
+pub(super) fn serves_clients(world: &World, index: NodeId) -> Found {
+    let Some(node) = world.hosts.node_at(index) else { return Ok(()) };
+    let name = world.hosts.name_of(index);
     found(!node.paused(true), || format!("{name} has paused its clients"))?;
 
     // With XX, the write passes all of Redis's checks, but need not wait for the disk.
@@ -39,18 +40,18 @@ fn writable_key(node: &Node) -> Option<String> {
 }
 
 /// Fails if a server would reject a Sentinel's next connection. Its current one may outlive a new password.
-pub(super) fn admits_sentinel(world: &World, sentinel: u32) -> Found {
-    let Some(state) = world.sentinel_node(sentinel).and_then(Node::sentinel) else { return Ok(()) };
+pub(super) fn admits_sentinel(world: &World, sentinel: NodeId) -> Found {
+    let Some(state) = world.hosts.sentinel_node(sentinel).and_then(Node::sentinel) else { return Ok(()) };
 
-    for master in world.sentinel_view(sentinel).into_iter().flat_map(|view| view.masters) {
+    for master in world.hosts.sentinel_view(sentinel).into_iter().flat_map(|view| view.masters) {
         let mut commands = Vec::from_iter(state.auth_command(&master.name));
         commands.push(vec![b"PING".to_vec()]);
 
         let places = master.replicas.iter().map(|replica| &replica.address).chain([&master.address]);
-        for server in places.filter_map(|place| world.node_at_place(place)) {
-            let name = world.name_of_host(server);
+        for server in places.filter_map(|place| world.hosts.node_at_place(place)) {
+            let name = world.hosts.name_of(server);
             if let Some(error) = refusal(&world.peek_as_client(name, &commands).unwrap_or_default()) {
-                return Err(format!("{} cannot log in to {name}: {error}", world.name_of_host(sentinel)));
+                return Err(format!("{} cannot log in to {name}: {error}", world.hosts.name_of(sentinel)));
             }
         }
     }

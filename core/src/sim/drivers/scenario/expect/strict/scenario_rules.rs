@@ -50,7 +50,7 @@ impl ScenarioRules {
                 condition
                 && expect.within_us.is_some()
             {
-                let nodes = world.hosts.ids().map(|node| node.0).collect();
+                let nodes = world.hosts.ids().collect();
                 failover::check_masters(nodes, condition, world, fault.at_us)?;
                 traffic::check_served(world, name)?;
             }

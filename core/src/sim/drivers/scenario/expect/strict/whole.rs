@@ -4,6 +4,7 @@ use super::{History, probes, reachability};
 use crate::sim::drivers::scenario::expect::{Found, found};
 use crate::sim::model::fault::declare::Place;
 use crate::sim::model::fault::{ANY_HOST, FaultKind};
+use crate::sim::model::ids::NodeId;
 use crate::sim::world::World;
 use crate::store::slot::SLOTS;
 use vitrine_collections::OrdSet;
@@ -21,22 +22,22 @@ pub(super) fn check(world: &World, history: &History) -> Found {
         return Err(format!("the rollout of {workload} has yet to replace a pod"));
     }
     for (node, _) in world.hosts.present() {
-        reachability::responds(world, node.0)?;
-        reachability::link(world, node.0)?;
-        leads_to_a_master(world, node.0)?;
+        reachability::responds(world, node)?;
+        reachability::link(world, node)?;
+        leads_to_a_master(world, node)?;
     }
 
-    world.sentinels().try_for_each(|sentinel| reachability::monitors_a_master(world, sentinel))?;
+    world.hosts.sentinels().try_for_each(|sentinel| reachability::monitors_a_master(world, sentinel))?;
     history.check_slot_move(world)?;
-    world.hosts.ids().try_for_each(|node| has_settled_slots(world, node.0))?;
+    world.hosts.ids().try_for_each(|node| has_settled_slots(world, node))?;
     has_all_replicas(world, history)?;
     if history.is_starting {
         return Ok(());
     }
 
-    world.hosts.ids().try_for_each(|node| is_known_to_its_master(world, node.0))?;
-    world.hosts.ids().try_for_each(|node| probes::serves_clients(world, node.0))?;
-    world.sentinels().try_for_each(|sentinel| probes::admits_sentinel(world, sentinel))
+    world.hosts.ids().try_for_each(|node| is_known_to_its_master(world, node))?;
+    world.hosts.ids().try_for_each(|node| probes::serves_clients(world, node))?;
+    world.hosts.sentinels().try_for_each(|sentinel| probes::admits_sentinel(world, sentinel))
 }
 
 fn has_all_replicas(world: &World, history: &History) -> Found {
@@ -49,23 +50,24 @@ fn has_all_replicas(world: &World, history: &History) -> Found {
     // The total can be right although a replica has moved to another shard.
     let shards = world.setup().formation.iter().flat_map(|formation| &formation.shards);
     let had = shards.filter(|shard| shard.nodes.len() > 1).count();
-    let has = OrdSet::from_iter(world.hosts.ids().filter_map(|node| world.master_followed_by(node.0))).len();
+    let has =
+        OrdSet::from_iter(world.hosts.ids().filter_map(|node| world.hosts.master_followed_by(node))).len();
     let masters = world.hosts.present().count() - replicas(world);
     found(has + removed >= had.min(masters), || "a master has lost all its replicas".to_owned())
 }
 
 /// Replicas that follow each other in a circle can all have their links up.
-fn leads_to_a_master(world: &World, node: u32) -> Found {
-    let mut chain = std::iter::successors(Some(node), |&node| world.master_followed_by(node));
+fn leads_to_a_master(world: &World, node: NodeId) -> Found {
+    let mut chain = std::iter::successors(Some(node), |&node| world.hosts.master_followed_by(node));
     found(chain.nth(world.hosts.procs.len()).is_none(), || {
-        format!("{} replicates in a circle that has no master", world.name_of_host(node))
+        format!("{} replicates in a circle that has no master", world.hosts.name_of(node))
     })
 }
 
-fn has_settled_slots(world: &World, index: u32) -> Found {
-    let Some(node) = world.node_at(index) else { return Ok(()) };
+fn has_settled_slots(world: &World, index: NodeId) -> Found {
+    let Some(node) = world.hosts.node_at(index) else { return Ok(()) };
     let Some(cluster) = node.cluster() else { return Ok(()) };
-    let name = world.name_of_host(index);
+    let name = world.hosts.name_of(index);
 
     // With `cluster-require-full-coverage no`, a cluster is ok despite such slots.
     let has_all = cluster.slots().assigned() == u32::from(SLOTS);
@@ -78,29 +80,33 @@ fn has_settled_slots(world: &World, index: u32) -> Found {
 }
 
 /// After `CLUSTER FORGET`, a replica still replicates, but is no longer a member of the cluster.
-fn is_known_to_its_master(world: &World, replica: u32) -> Found {
-    let is_in_cluster = world.node_at(replica).is_some_and(|node| node.cluster().is_some());
-    let Some(master) = world.master_followed_by(replica).filter(|_| is_in_cluster) else { return Ok(()) };
+fn is_known_to_its_master(world: &World, replica: NodeId) -> Found {
+    let is_in_cluster = world.hosts.node_at(replica).is_some_and(|node| node.cluster().is_some());
+    let Some(master) = world.hosts.master_followed_by(replica).filter(|_| is_in_cluster) else {
+        return Ok(());
+    };
     found(reachability::knows_id(world, master, replica).is_ok(), || {
-        format!("{} does not know its replica {}", world.name_of_host(master), world.name_of_host(replica))
+        format!("{} does not know its replica {}", world.hosts.name_of(master), world.hosts.name_of(replica))
     })
 }
 
 /// Fails unless all nodes of a cluster's shards know each other. A master without slots may be joining or leaving.
 pub(super) fn check_membership(world: &World) -> Found {
-    let view_of = |node: u32| world.node_at(node)?.cluster_view();
-    let is_member = |&node: &u32| {
-        let master = world.master_followed_by(node).unwrap_or(node);
+    let view_of = |node: NodeId| world.hosts.node_at(node)?.cluster_view();
+    let is_member = |&node: &NodeId| {
+        let master = world.hosts.master_followed_by(node).unwrap_or(node);
         view_of(master).is_some_and(|view| view.nodes.iter().any(|it| it.myself && !it.slots.is_empty()))
     };
-    let members = Vec::from_iter(world.hosts.ids().map(|node| node.0).filter(is_member));
+    let members = Vec::from_iter(world.hosts.ids().filter(is_member));
 
     for &node in &members {
         let Some(view) = view_of(node) else { continue };
         for &other in &members {
-            let Some(cluster) = world.node_at(other).and_then(|other| other.cluster()) else { continue };
+            let Some(cluster) = world.hosts.node_at(other).and_then(|other| other.cluster()) else {
+                continue;
+            };
             found(view.nodes.iter().any(|known| known.name == cluster.myself().name.as_str()), || {
-                format!("{} does not know {}", world.name_of_host(node), world.name_of_host(other))
+                format!("{} does not know {}", world.hosts.name_of(node), world.hosts.name_of(other))
             })?;
         }
     }
@@ -116,7 +122,7 @@ fn writes_files(world: &World, name: &str) -> bool {
 /// Returns true for a fault of the network between two servers, or one that will block a server or fail its next write to disk.
 /// `sides` are the hosts of a partition.
 fn disturbs_servers(world: &World, fault: &FaultKind, sides: &[Vec<u32>]) -> bool {
-    let is_server = |name: &str| name == ANY_HOST || world.node_index(name).is_some();
+    let is_server = |name: &str| name == ANY_HOST || world.hosts.node_index(name).is_some();
     let has_server = |side: &&Vec<u32>| side.iter().any(|&host| (host as usize) < world.hosts.procs.len());
 
     match (fault, fault.place()) {
