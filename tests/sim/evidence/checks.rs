@@ -183,6 +183,11 @@ fn a_supervisor_does_not_hide_an_oom_kill() {
     let setup = "nodes A1\nsize A1 3GB writes 100MB/s\nhost A1 limit 3500MB\nsupervise A1 restart always\nrun for 5s\nA1> BGSAVE\nrun for 30s\n";
     assert_fails(setup, "expect process A1 running", "ran out of memory");
     assert_sound(setup, "expect log A1 \"*Killed process*\"\nexpect process A1 running");
+    assert_fails(
+        setup,
+        "expect log A1 \"*Ready to accept*\"\nexpect process A1 running",
+        "ran out of memory",
+    );
 }
 
 #[test]

@@ -20,7 +20,7 @@ pub(super) fn declining_reply(line: &RedisLine, world: &World) -> Option<&'stati
         ["xadd", _, "nomkstream", ..] => Some(NIL),
         ["setnx" | "msetnx" | "hsetnx" | "renamenx" | "copy" | "move" | "smove", ..] => Some(ZERO),
         // The reply counts only this server's subscribers, but the message also reaches those of others.
-        ["publish" | "spublish", _, _] if !has_subscribers(world, &line.args[1]) => Some(ZERO),
+        [name @ ("publish" | "spublish"), _, _] if !has_subscribers(world, name, &line.args[1]) => Some(ZERO),
         [name, ..] if needs_key(name) => Some(ZERO),
         _ => None,
     }
@@ -41,10 +41,14 @@ fn needs_key(name: &str) -> bool {
     matches!(name, "expire" | "pexpire" | "expireat" | "pexpireat" | "persist" | "lpushx" | "rpushx")
 }
 
-/// Returns true if any server has a client that subscribes to this channel, or to a pattern.
-fn has_subscribers(world: &World, channel: &str) -> bool {
-    let questions =
-        [vec!["PUBSUB", "NUMSUB", channel], vec!["PUBSUB", "SHARDNUMSUB", channel], vec!["PUBSUB", "NUMPAT"]];
+/// Returns true if any server has a client that receives what `command` publishes to this channel.
+fn has_subscribers(world: &World, command: &str, channel: &str) -> bool {
+    // No command lists the subscribed patterns, so publish on a clone of each server and count the receivers.
+    let question = match command {
+        "spublish" => vec!["PUBSUB", "SHARDNUMSUB", channel],
+        _ => vec!["PUBLISH", channel, ""],
+    };
+    let questions = [question];
     let is_positive = |value: &Value| matches!(value, Value::Integer(1..));
 
     world.hosts.data_procs().any(|process| {

@@ -6,11 +6,12 @@ use super::redis_line::RedisLine;
 use crate::resp::quoting::split_args;
 use crate::sim::clients::command::keys_read;
 use crate::sim::drivers::scenario::expect::{
-    Compare, Condition, Expect, Figure, Found, KeyState, ProcessState,
+    Compare, Condition, Expect, Figure, Found, KeyState, ProcessState, like,
 };
 use crate::sim::drivers::scenario::{Command, Console, TimedCommand};
 use crate::sim::model::Op;
 use crate::sim::model::ids::ClientId;
+use crate::sim::processes::process::Process;
 use crate::sim::support::units::show_time;
 use crate::sim::world::World;
 
@@ -97,14 +98,14 @@ pub(super) fn check_hidden_crash(
 
     for (_, process) in world.hosts.present() {
         let name = &process.name;
-        if checked_node.is_some_and(|node| node != name)
-            || steps.iter().any(|step| checks_exit(&step.what, name))
-        {
+        if checked_node.is_some_and(|node| node != name) {
             continue;
         }
-        if let Some(at_us) = process.memory.last_death_us.filter(|&at_us| at_us >= fault_us) {
+        let Some(at_us) = process.memory.last_death_us.filter(|&at_us| at_us >= fault_us) else { continue };
+
+        if !steps.iter().any(|step| checks_exit(&step.what, process, at_us)) {
             return Err(format!(
-                "{name} ran out of memory at {}, and was restarted. If that is intended, add `expect log {name}`",
+                "{name} ran out of memory at {}, and was restarted. If that is intended, add `expect log {name}` with a line that it logged then",
                 show_time(at_us)
             ));
         }
@@ -112,12 +113,15 @@ pub(super) fn check_hidden_crash(
     Ok(())
 }
 
-/// Returns true for a check that can show that a node's process has ended.
-fn checks_exit(command: &Command, name: &str) -> bool {
+/// Returns true for a check that can show that a node's process has ended at `exit_us`.
+fn checks_exit(command: &Command, process: &Process, exit_us: u64) -> bool {
     let Command::Expect(expect) = command else { return false };
     match &expect.what {
-        Condition::Process { node, state } => node == name && *state != ProcessState::Running,
-        Condition::Log { node, .. } => node == name,
+        Condition::Process { node, state } => *node == process.name && *state != ProcessState::Running,
+        // A line such as "Ready to accept connections" is also logged without a crash.
+        Condition::Log { node, pattern } if *node == process.name => {
+            process.log.iter().any(|line| line.at_us == exit_us && like(pattern, &line.text))
+        }
         _ => false,
     }
 }
