@@ -17,6 +17,8 @@ use options::Options;
 use std::path::Path;
 use std::process::ExitCode;
 
+const USAGE: &str = "run this as `cargo xtask real` or `cargo xtask bench fidelity`";
+
 fn main() -> ExitCode {
     let Err(error) = run() else { return ExitCode::SUCCESS };
     eprintln!("{error:#}");
@@ -27,9 +29,10 @@ fn run() -> Result<()> {
     let args: Vec<String> = std::env::args().skip(1).collect();
     match &args[..] {
         [flag] if flag == real::job::WORKER_FLAG => real::job::work(),
+        [flag, ..] if flag.starts_with('-') => bail!(USAGE),
         [folder, command, args @ ..] if command == "real" => real::command(Path::new(folder), args),
         [folder, args @ ..] => bench(Path::new(folder), &Options::parse(args)?),
-        [] => bail!("run this as `cargo xtask real` or `cargo xtask bench fidelity`"),
+        [] => bail!(USAGE),
     }
 }
 
