@@ -28,5 +28,6 @@ mod tls;
 
 pub use args::{Invocation, parse_args};
 pub use conf::{Settings, load_sentinel_settings, load_settings};
+pub use listen::BindError;
 pub use process::run_command_line;
-pub use server::{Server, StopHandle};
+pub use server::{Server, StartError, StopHandle};

@@ -14,6 +14,31 @@ use std::path::PathBuf;
 use vitrine_node::config::Config;
 use vitrine_node::host::{ClientPorts, ListenError, Listener, LogLevel};
 
+/// Why a server cannot listen. The message is the one that redis-server logs before it exits.
+#[derive(Debug, thiserror::Error)]
+pub enum BindError {
+    /// A TCP port cannot be opened. The log already has the reason.
+    #[error("Failed listening on port {port} ({purpose}), aborting.")]
+    Port {
+        /// Its number.
+        port: u16,
+        /// `TCP`, `TLS` or `cluster`.
+        purpose: &'static str,
+    },
+    /// The cluster bus would need a port above 65535.
+    #[error(
+        "Redis port number too high for cluster mode. Redis Cluster bus port is the port plus 10000 and must be \
+         below 65536, or set with cluster-port."
+    )]
+    BusPortTooHigh,
+    /// The Unix socket cannot be opened.
+    #[error("Failed opening Unix socket: bind: {}", strerror(.0))]
+    UnixSocket(io::Error),
+    /// The configuration has neither a port nor a Unix socket.
+    #[error("Configured to not listen anywhere, exiting.")]
+    Nowhere,
+}
+
 /// A listening socket.
 enum ListenSocket {
     Tcp(TcpListener),
@@ -69,40 +94,37 @@ impl Listeners {
     /// Opens the client ports, the bus port and the Unix socket.
     ///
     /// # Errors
-    /// Returns the message that redis-server logs before it exits.
+    /// A socket cannot be opened, or none is configured.
     pub fn open(
         settings: &Settings,
         registry: Registry,
         first_token: usize,
         log: Log,
-    ) -> Result<Listeners, String> {
+    ) -> Result<Listeners, BindError> {
         let config = &settings.config;
         let mut listeners =
             Listeners { registry, first_token, sockets: Vec::new(), plain: None, tls: None, unix: None, log };
 
-        let failed = |port: u16, name| format!("Failed listening on port {port} ({name}), aborting.");
+        let failed = |port, purpose| BindError::Port { port, purpose };
         listeners.listen(config, ClientPorts::Plain).map_err(|_| failed(config.port, "TCP"))?;
         listeners.listen(config, ClientPorts::Tls).map_err(|_| failed(config.tls_port, "TLS"))?;
 
         if config.cluster_enabled {
-            let bus = u16::try_from(config.bus_port_with_tls()).map_err(|_| {
-                "Redis port number too high for cluster mode. Redis Cluster bus port is the port plus 10000 and must be \
-                 below 65536, or set with cluster-port."
-                    .to_string()
-            })?;
+            let bus = u16::try_from(config.bus_port_with_tls()).map_err(|_| BindError::BusPortTooHigh)?;
             listeners.open_port(config, bus, Listener::Bus, false).map_err(|_| failed(bus, "cluster"))?;
         }
 
         if let Some(name) = &config.unixsocket {
             let path = settings.dir.join(name);
-            let unix_error = |e: io::Error| format!("Failed opening Unix socket: bind: {}", strerror(&e));
-            let socket = system::listen_unix(&path, config.unixsocketperm).map_err(unix_error)?;
-            listeners.add(ListenSocket::Unix(socket), Listener::Unix, false).map_err(unix_error)?;
+            let socket = system::listen_unix(&path, config.unixsocketperm).map_err(BindError::UnixSocket)?;
+            listeners
+                .add(ListenSocket::Unix(socket), Listener::Unix, false)
+                .map_err(BindError::UnixSocket)?;
             listeners.unix = Some((name.clone(), path));
         }
 
         if listeners.sockets.is_empty() {
-            return Err("Configured to not listen anywhere, exiting.".to_string());
+            return Err(BindError::Nowhere);
         }
         Ok(listeners)
     }

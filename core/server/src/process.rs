@@ -158,8 +158,8 @@ fn serve(settings: &mut Settings, program: &str, bare: bool, output: Option<Path
     log.line(LogLevel::Notice, &format!("monotonic clock: {}", system::CLOCK));
     let mut server = match Server::new(settings.clone(), log.clone()) {
         Ok(server) => server,
-        Err(reason) => {
-            log.line(LogLevel::Warning, &reason);
+        Err(error) => {
+            log.line(LogLevel::Warning, &error.to_string());
             return 1;
         }
     };

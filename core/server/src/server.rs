@@ -14,7 +14,7 @@
 use crate::clock::Clock;
 use crate::conf::{Settings, strerror};
 use crate::disk::{Disk, WorkingDir};
-use crate::listen::{Accepted, Listeners};
+use crate::listen::{Accepted, BindError, Listeners};
 use crate::log::Log;
 use crate::net::{Conn, ReadOutcome, Stream, connect};
 use crate::sentinel::NativeSentinelHost;
@@ -158,16 +158,38 @@ pub struct Server {
     handshakes: VecDeque<HandshakeDeadline>,
 }
 
+/// Why a server cannot start. The message is the one that redis-server logs before it exits with code 1.
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    /// The system refuses the event loop or a thread.
+    #[error("{}", strerror(.0))]
+    System(#[from] io::Error),
+    /// The system has no random numbers for the node's seed.
+    #[error("{0}")]
+    NoEntropy(getrandom::Error),
+    /// TLS cannot be configured. The log already has the reason.
+    #[error("Failed to configure TLS. Check logs for more info.")]
+    Tls,
+    /// A socket cannot be opened.
+    #[error(transparent)]
+    Bind(#[from] BindError),
+    /// The node refuses to start.
+    #[error("{reason}")]
+    NodeRefused {
+        /// The engine's message.
+        reason: String,
+    },
+}
+
 impl Server {
     /// Starts a node: binds its ports and begins to load its files.
     ///
     /// # Errors
-    /// Returns the message that redis-server prints or logs before it exits with code 1.
-    pub fn new(settings: Settings, log: Log) -> Result<Server, String> {
+    /// The node rejects its configuration, or the system refuses a resource.
+    pub fn new(settings: Settings, log: Log) -> Result<Server, StartError> {
         let clock = Clock::new();
-        let error_text = |e: io::Error| strerror(&e);
-        let poll = Poll::new().map_err(error_text)?;
-        let waker = Arc::new(Waker::new(poll.registry(), WAKER).map_err(error_text)?);
+        let poll = Poll::new()?;
+        let waker = Arc::new(Waker::new(poll.registry(), WAKER)?);
         let (sender, stop_requests) = channel();
         let stop = StopHandle { sender, waker: waker.clone() };
 
@@ -176,7 +198,7 @@ impl Server {
             // If the event loop has exited, it no longer needs the result.
             let _ = waker.wake();
         };
-        let mut disk = Disk::new(dir.clone(), wake.clone()).map_err(error_text)?;
+        let mut disk = Disk::new(dir.clone(), wake.clone())?;
         disk.set_text_files(settings.conf_path.iter().chain([&settings.config.aclfile]).cloned().collect());
 
         log.set_role(settings.config.replicaof.is_some());
@@ -186,26 +208,27 @@ impl Server {
             && let Err(reason) = loader.load(&settings.config)
         {
             log.line(LogLevel::Warning, &reason);
-            return Err("Failed to configure TLS. Check logs for more info.".to_string());
+            return Err(StartError::Tls);
         }
 
-        let registry = poll.registry().try_clone().map_err(error_text)?;
+        let registry = poll.registry().try_clone()?;
         let listeners = Listeners::open(&settings, registry, FIRST_LISTENER_TOKEN, log.clone())?;
         let listeners = Rc::new(RefCell::new(listeners));
 
         let options = node_options(&settings)?;
-        let mut node = match settings.config.sentinel {
+        let node = match settings.config.sentinel {
             Some(_) => Node::new_sentinel(
                 clock.now(),
                 options,
                 Rc::new(NativeSentinelHost::new(&settings)),
                 Some(loader),
-            )?,
-            None => Node::new_with_tls(clock.now(), options, loader)?,
+            ),
+            None => Node::new_with_tls(clock.now(), options, loader),
         };
+        let mut node = node.map_err(|reason| StartError::NodeRefused { reason })?;
         node.set_working_dir(settings.config.dir.clone());
         node.set_stopwatch(clock.stopwatch());
-        node.set_side_thread(side::start(wake).map_err(error_text)?);
+        node.set_side_thread(side::start(wake)?);
         node.set_host_settings(Rc::new(HostResources { listeners: Rc::clone(&listeners), dir }));
         node.set_host_memory(Rc::new(crate::allocator::ProcessMemory));
         // Unlike a simulated node, this one enforces `protected-mode` by default.
@@ -751,14 +774,14 @@ fn tls_loader(tls: &Rc<RefCell<Option<Tls>>>, dir: &WorkingDir, log: &Log) -> Tl
     let dir = dir.clone();
     let log = log.clone();
     TlsLoader::new(move |config| {
-        *tls.borrow_mut() = Some(Tls::load(config, &dir.get(), &log)?);
+        *tls.borrow_mut() = Some(Tls::load(config, &dir.get(), &log).map_err(|why| why.to_string())?);
         Ok(())
     })
 }
 
-fn node_options(settings: &Settings) -> Result<NodeOptions, String> {
+fn node_options(settings: &Settings) -> Result<NodeOptions, StartError> {
     let mut seed = [0; 8];
-    getrandom::fill(&mut seed).map_err(|e| e.to_string())?;
+    getrandom::fill(&mut seed).map_err(StartError::NoEntropy)?;
 
     Ok(NodeOptions {
         conf_text: settings.conf_text.clone(),

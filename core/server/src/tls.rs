@@ -11,12 +11,13 @@ use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor};
 use rustls::crypto::{
     CryptoProvider, WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature,
 };
-use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::{
-    NoServerSessionStorage, ParsedCertificate, ServerSessionMemoryCache, WebPkiClientVerifier,
+    NoServerSessionStorage, ParsedCertificate, ServerSessionMemoryCache, VerifierBuilderError,
+    WebPkiClientVerifier,
 };
-use rustls::sign::{CertifiedKey, SingleCertAndKey};
+use rustls::sign::{CertifiedKey, SigningKey, SingleCertAndKey};
 use rustls::version::{TLS12, TLS13};
 use rustls::{
     ClientConfig, ClientConnection, Connection, DigitallySignedStruct, Error, InconsistentKeys,
@@ -33,6 +34,52 @@ pub fn is_enabled(config: &Config) -> bool {
     config.tls_port != 0 || config.tls_cluster || config.tls_replication
 }
 
+/// Why TLS cannot be configured. The message is the one that Redis logs, with the reason.
+#[derive(Debug, thiserror::Error)]
+pub enum TlsError {
+    #[error("No tls-cert-file configured!")]
+    NoCertificate,
+    #[error("No tls-key-file configured!")]
+    NoKey,
+    #[error(
+        "Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or \
+         tls-auth-clients are enabled!"
+    )]
+    NoCa,
+    #[error("{name} is specified in tls-protocols but not supported.")]
+    UnsupportedProtocol { name: String },
+    #[error("Invalid tls-protocols specified. Use a combination of 'TLSv1.2' and 'TLSv1.3'.")]
+    InvalidProtocols,
+    #[error("Failed to load certificate: {path}: {reason}")]
+    Certificate { path: String, reason: PemFileError },
+    #[error("Failed to load private key: {path}: {reason}")]
+    Key { path: String, reason: PemFileError },
+    #[error("Failed to configure CA certificate(s) file/directory: {path}: {reason}")]
+    Ca { path: String, reason: PemFileError },
+    #[error("Failed to configure TLS: {0}")]
+    Versions(Error),
+    #[error("Failed to configure TLS: {0}")]
+    ClientVerifier(#[from] VerifierBuilderError),
+}
+
+/// Why a file with certificates or a key cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum PemFileError {
+    #[error("{}", strerror(.0))]
+    Unreadable(#[from] io::Error),
+    #[error(transparent)]
+    Malformed(#[from] pem::Error),
+    /// rustls cannot use what the file contains.
+    #[error(transparent)]
+    Rejected(#[from] Error),
+    #[error("the file contains no certificate")]
+    NoCertificate,
+    #[error("password-protected keys are not supported")]
+    EncryptedKey,
+    #[error("it does not match the certificate")]
+    KeyMismatch,
+}
+
 /// The rustls configurations for new connections.
 pub struct Tls {
     clients: Arc<ServerConfig>,
@@ -46,16 +93,14 @@ impl Tls {
     /// warning for cipher directives, which have no effect.
     ///
     /// # Errors
-    /// Returns the message that Redis logs, with the reason.
-    pub fn load(config: &Config, dir: &Path, log: &Log) -> Result<Tls, String> {
-        let cert_file = config.tls_cert_file.as_deref().ok_or("No tls-cert-file configured!")?;
-        let key_file = config.tls_key_file.as_deref().ok_or("No tls-key-file configured!")?;
+    /// A setting is missing or invalid, or a file cannot be used.
+    pub fn load(config: &Config, dir: &Path, log: &Log) -> Result<Tls, TlsError> {
+        let cert_file = config.tls_cert_file.as_deref().ok_or(TlsError::NoCertificate)?;
+        let key_file = config.tls_key_file.as_deref().ok_or(TlsError::NoKey)?;
         let needs_ca =
             config.tls_auth_clients != TlsAuthClients::No || config.tls_cluster || config.tls_replication;
         if needs_ca && config.tls_ca_cert_file.is_none() && config.tls_ca_cert_dir.is_none() {
-            return Err("Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, \
-                        tls-replication or tls-auth-clients are enabled!"
-                .to_string());
+            return Err(TlsError::NoCa);
         }
 
         let versions = parse_protocols(config.tls_protocols.as_deref())?;
@@ -80,21 +125,18 @@ impl Tls {
             }
         }
 
-        let failed = |error: &dyn std::fmt::Display| format!("Failed to configure TLS: {error}");
-        let server_config = |auth: TlsAuthClients| -> Result<Arc<ServerConfig>, String> {
+        let server_config = |auth: TlsAuthClients| -> Result<Arc<ServerConfig>, TlsError> {
             let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
                 .with_protocol_versions(&versions)
-                .map_err(|e| failed(&e))?;
+                .map_err(TlsError::Versions)?;
             let verifier =
                 WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
             let builder = match auth {
                 TlsAuthClients::No => builder.with_no_client_auth(),
-                TlsAuthClients::Yes => {
-                    builder.with_client_cert_verifier(verifier.build().map_err(|e| failed(&e))?)
+                TlsAuthClients::Yes => builder.with_client_cert_verifier(verifier.build()?),
+                TlsAuthClients::Optional => {
+                    builder.with_client_cert_verifier(verifier.allow_unauthenticated().build()?)
                 }
-                TlsAuthClients::Optional => builder.with_client_cert_verifier(
-                    verifier.allow_unauthenticated().build().map_err(|e| failed(&e))?,
-                ),
             };
 
             let mut server = builder.with_cert_resolver(Arc::clone(&key) as _);
@@ -117,7 +159,7 @@ impl Tls {
         };
         let mut outgoing = ClientConfig::builder_with_provider(provider)
             .with_protocol_versions(&versions)
-            .map_err(|e| failed(&e))?
+            .map_err(TlsError::Versions)?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))
             .with_client_cert_resolver(client_key);
@@ -142,7 +184,7 @@ impl Tls {
 }
 
 /// Parses `tls-protocols`.
-fn parse_protocols(protocols: Option<&str>) -> Result<Vec<&'static SupportedProtocolVersion>, String> {
+fn parse_protocols(protocols: Option<&str>) -> Result<Vec<&'static SupportedProtocolVersion>, TlsError> {
     let Some(protocols) = protocols else { return Ok(vec![&TLS12, &TLS13]) };
 
     let mut versions = Vec::new();
@@ -151,12 +193,9 @@ fn parse_protocols(protocols: Option<&str>) -> Result<Vec<&'static SupportedProt
             "tlsv1.2" => versions.push(&TLS12),
             "tlsv1.3" => versions.push(&TLS13),
             "tlsv1" | "tlsv1.1" => {
-                return Err(format!("{name} is specified in tls-protocols but not supported."));
+                return Err(TlsError::UnsupportedProtocol { name: name.into() });
             }
-            _ => {
-                return Err("Invalid tls-protocols specified. Use a combination of 'TLSv1.2' and 'TLSv1.3'."
-                    .to_string());
-            }
+            _ => return Err(TlsError::InvalidProtocols),
         }
     }
     Ok(versions)
@@ -168,55 +207,51 @@ fn load_certified_key(
     cert_file: &str,
     key_file: &str,
     provider: &CryptoProvider,
-) -> Result<Arc<SingleCertAndKey>, String> {
-    let cert_error = |reason: &str| format!("Failed to load certificate: {cert_file}: {reason}");
-    let key_error = |reason: &str| format!("Failed to load private key: {key_file}: {reason}");
-
-    let text = read_text(&dir.join(cert_file)).map_err(|e| cert_error(&strerror(&e)))?;
-    let chain = parse_certificates(&text).map_err(|reason| cert_error(&reason))?;
-
-    let text = read_text(&dir.join(key_file)).map_err(|e| key_error(&strerror(&e)))?;
-    if text.windows(9).any(|part| part == b"ENCRYPTED") {
-        return Err(key_error("password-protected keys are not supported"));
-    }
-    let key = PrivateKeyDer::from_pem_slice(&text).map_err(|e| key_error(&e.to_string()))?;
-    let key = provider.key_provider.load_private_key(key).map_err(|e| key_error(&e.to_string()))?;
+) -> Result<Arc<SingleCertAndKey>, TlsError> {
+    let key_error = |reason| TlsError::Key { path: key_file.into(), reason };
+    let chain = read_certificates(&dir.join(cert_file))
+        .map_err(|reason| TlsError::Certificate { path: cert_file.into(), reason })?;
+    let key = read_key(&dir.join(key_file), provider).map_err(key_error)?;
 
     let certified = CertifiedKey::new(chain, key);
     // Only a mismatch is fatal. Validating the certificate is up to the peer.
     if let Err(Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) = certified.keys_match() {
-        return Err(key_error("it does not match the certificate"));
+        return Err(key_error(PemFileError::KeyMismatch));
     }
     Ok(Arc::new(certified.into()))
 }
 
-/// Parses the certificates in a PEM file. Fails if there are none.
-fn parse_certificates(text: &[u8]) -> Result<Vec<CertificateDer<'static>>, String> {
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text).collect();
-    let found = found.map_err(|e| e.to_string())?;
-    if found.is_empty() { Err("the file contains no certificate".to_string()) } else { Ok(found) }
+/// Reads the private key in a PEM file.
+fn read_key(path: &Path, provider: &CryptoProvider) -> Result<Arc<dyn SigningKey>, PemFileError> {
+    let text = read_text(path)?;
+    if text.windows(9).any(|part| part == b"ENCRYPTED") {
+        return Err(PemFileError::EncryptedKey);
+    }
+    Ok(provider.key_provider.load_private_key(PrivateKeyDer::from_pem_slice(&text)?)?)
+}
+
+/// Reads the certificates in a PEM file. Fails if there are none.
+fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, PemFileError> {
+    let found = CertificateDer::pem_slice_iter(&read_text(path)?).collect::<Result<Vec<_>, _>>()?;
+    if found.is_empty() { Err(PemFileError::NoCertificate) } else { Ok(found) }
 }
 
 /// Loads the CA certificates from `tls-ca-cert-file` and `tls-ca-cert-dir`.
-fn load_ca_certificates(config: &Config, dir: &Path) -> Result<RootCertStore, String> {
-    let failed = |path: &str, reason: &str| {
-        format!("Failed to configure CA certificate(s) file/directory: {path}: {reason}")
-    };
+fn load_ca_certificates(config: &Config, dir: &Path) -> Result<RootCertStore, TlsError> {
+    let failed = |path: &str, reason| TlsError::Ca { path: path.into(), reason };
 
     let mut roots = RootCertStore::empty();
     if let Some(path) = &config.tls_ca_cert_file {
-        let text = read_text(&dir.join(path)).map_err(|e| failed(path, &strerror(&e)))?;
-        for certificate in parse_certificates(&text).map_err(|reason| failed(path, &reason))? {
-            roots.add(certificate).map_err(|e| failed(path, &e.to_string()))?;
+        for certificate in read_certificates(&dir.join(path)).map_err(|reason| failed(path, reason))? {
+            roots.add(certificate).map_err(|e| failed(path, e.into()))?;
         }
     }
 
     if let Some(path) = &config.tls_ca_cert_dir {
-        let files = std::fs::read_dir(dir.join(path)).map_err(|e| failed(path, &strerror(&e)))?;
+        let files = std::fs::read_dir(dir.join(path)).map_err(|e| failed(path, e.into()))?;
         for file in files.flatten() {
             // A CA directory may contain other files, so errors are ignored.
-            let text = read_text(&file.path()).unwrap_or_default();
-            roots.add_parsable_certificates(parse_certificates(&text).unwrap_or_default());
+            roots.add_parsable_certificates(read_certificates(&file.path()).unwrap_or_default());
         }
     }
     Ok(roots)
