@@ -109,7 +109,7 @@ impl Sources {
     /// Combines the patches of a report. If they conflict, those of the worst flaws stay.
     pub fn combine(self: Arc<Self>, report: Report, options: Options) -> Task<'static, Patch> {
         Task::new(async move {
-            let Ok(world) = (self.import)(&Texts::new()) else { return Patch::default() };
+            let Some(world) = (self.import)(&Texts::new()) else { return Patch::default() };
             let node_purposes = crate::purpose::of_cache_nodes(&world, &options);
             let options = Options { purpose: Some(report.purpose), node_purposes, ..options };
             let remedy = |finding: &Finding| {

@@ -77,11 +77,11 @@ pub use combine::{Patch, PatchedFile};
 pub use grid::WITHOUT_FAILURE;
 pub use limits::{NODES_MAX, PAIR_NODES_MAX, SEEDS_MAX};
 #[cfg(not(target_family = "wasm"))]
-pub use parallel::audit_in_parallel;
+pub use parallel::{OpenError, ParallelError, audit_in_parallel};
 pub use probe::client_of;
 pub use purpose::has_failover;
 pub use remedy::patch::{Origin, Sources, Texts};
-pub use runner::check_limits;
+pub use runner::{AuditError, check_limits};
 pub use scenario::start_time_us;
 
 use coordinator::Coordinator;
@@ -106,7 +106,7 @@ impl Audit {
     ///
     /// # Errors
     /// The options are invalid, or the world is too large.
-    pub fn new(world: &World, options: Options) -> Result<Audit, String> {
+    pub fn new(world: &World, options: Options) -> Result<Audit, AuditError> {
         let runner = Runner::new(world, options.clone())?;
         let outline = plan::Plan::outline(world, &Layout::of(world), &options);
         Ok(Audit { coordinator: Coordinator::new(outline, options), runner: Some(runner), task: None })

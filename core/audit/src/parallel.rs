@@ -3,7 +3,7 @@
 use crate::coordinator::Coordinator;
 use crate::plan::Plan;
 use crate::remedy::patch::Sources;
-use crate::runner::{Job, Output, Runner};
+use crate::runner::{AuditError, Job, Output, Runner};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
@@ -17,15 +17,39 @@ const THREADS_MAX: usize = 32;
 /// The stack of a thread, as large as that of a main thread on Linux.
 const STACK_BYTES: usize = 8 << 20;
 
+/// The caller's reason why it cannot create the world. A type parameter would compile the whole audit again in
+/// the caller's crate.
+pub type OpenError = Box<dyn std::error::Error + Send + Sync>;
+
 /// Creates the world. Each thread calls it once.
-type Open<'a> = &'a (dyn Fn() -> Result<World, String> + Sync);
+type Open<'a> = &'a (dyn Fn() -> Result<World, OpenError> + Sync);
+
+/// Why an audit on several threads has no report.
+#[derive(Debug, thiserror::Error)]
+pub enum ParallelError {
+    /// The world cannot be created.
+    #[error(transparent)]
+    Open(OpenError),
+    /// The world cannot be audited.
+    #[error(transparent)]
+    Audit(#[from] AuditError),
+    /// The system refuses another thread.
+    #[error("Cannot start a thread: {0}. Use fewer threads.")]
+    Spawn(std::io::Error),
+    /// A thread has panicked.
+    #[error("The audit crashed. Please report this bug.")]
+    Panicked,
+    /// All threads have exited before the last job.
+    #[error("The audit's threads exited early.")]
+    ExitedEarly,
+}
 
 /// What a thread tells the coordinator.
 enum Message {
     /// The thread has created its world. The plan is that world's outline.
     Opened(Plan),
     Finished(Output),
-    Failed(String),
+    Failed(ParallelError),
 }
 
 /// Executes jobs until their channel closes.
@@ -35,8 +59,8 @@ fn work(
     options: &Options,
     jobs: &Mutex<Receiver<Job>>,
     messages: &Sender<Message>,
-) -> Result<(), String> {
-    let world = open()?;
+) -> Result<(), ParallelError> {
+    let world = open().map_err(ParallelError::Open)?;
     let mut runner = Runner::new(&world, options.clone())?;
     runner.sources = sources.cloned();
     let mut message = Message::Opened(Plan::outline(&world, &Layout::of(&world), options));
@@ -55,13 +79,13 @@ fn work(
 /// # Errors
 /// Those of `open` and of [`crate::Audit::new`].
 pub fn audit_in_parallel(
-    open: &(dyn Fn() -> Result<World, String> + Sync),
+    open: &(dyn Fn() -> Result<World, OpenError> + Sync),
     sources: Option<&Arc<Sources>>,
     options: Options,
     threads: usize,
     on_progress: &mut dyn FnMut(Progress),
     on_verdict: &mut dyn FnMut(Report),
-) -> Result<Report, String> {
+) -> Result<Report, ParallelError> {
     let (job_sender, jobs) = channel();
     let (sender, messages) = channel();
     let jobs = &Mutex::new(jobs);
@@ -73,15 +97,13 @@ pub fn audit_in_parallel(
             let sender = sender.clone();
             let thread = move || {
                 let result = catch_unwind(AssertUnwindSafe(|| work(open, sources, options, jobs, &sender)));
-                if let Err(why) =
-                    result.unwrap_or_else(|_| Err("The audit crashed. Please report this bug.".into()))
-                {
+                if let Err(why) = result.unwrap_or(Err(ParallelError::Panicked)) {
                     // The coordinator may have returned already.
                     let _ = sender.send(Message::Failed(why));
                 }
             };
             let spawned = std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, thread);
-            spawned.map_err(|error| format!("Cannot start a thread: {error}. Use fewer threads."))?;
+            spawned.map_err(ParallelError::Spawn)?;
         }
         drop(sender);
 
@@ -116,6 +138,6 @@ pub fn audit_in_parallel(
                 idle -= 1;
             }
         }
-        Err("The audit's threads exited early.".into())
+        Err(ParallelError::ExitedEarly)
     })
 }

@@ -7,7 +7,7 @@ use crate::cause::Cause;
 use crate::compare::Slot;
 use crate::grid::Grid;
 use crate::plan::Plan;
-use crate::runner::Runner;
+use crate::runner::{AuditError, Runner};
 use std::pin::Pin;
 use vitrine_core::sim::World;
 use vitrine_data::audit::{Failure, Finding, Options, Purpose, Report};
@@ -35,6 +35,38 @@ pub struct Retest {
     pub untested: Vec<Failure>,
 }
 
+/// Why a part of the audit has no result.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RetestError {
+    /// The world cannot be audited.
+    #[error(transparent)]
+    Audit(#[from] AuditError),
+    /// The world could not be prepared for the failures.
+    #[error("{reason}")]
+    NoBaseline {
+        /// The reason, as a report words it.
+        reason: String,
+    },
+    /// The baseline makes every run pointless, as when writes already fail.
+    #[error("{obstacle}")]
+    Obstacle {
+        /// The obstacle, as a report words it.
+        obstacle: String,
+    },
+    /// A run was abandoned before it measured anything.
+    #[error("{reason}")]
+    RunAbandoned {
+        /// The reason, as a report words it.
+        reason: String,
+    },
+    /// The plan skips a case of a requested failure.
+    #[error("it cannot measure the failure “{}”", failure.label())]
+    Skipped {
+        /// The failure.
+        failure: Failure,
+    },
+}
+
 /// A boxed future. The body of an `async fn` is compiled again in each crate that awaits it, and these
 /// futures contain the whole audit.
 type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
@@ -48,13 +80,14 @@ pub struct PartialAudit {
 
 impl PartialAudit {
     /// Lets a copy of a world settle, and plans its failures.
-    pub fn of(world: &World, limits: Options) -> Boxed<'_, Result<PartialAudit, String>> {
+    pub fn of(world: &World, limits: Options) -> Boxed<'_, Result<PartialAudit, RetestError>> {
         Box::pin(async move {
             // Callers look for regressions, so use the strictest purpose. If it were inferred, removing the
             // last replica would also lower the standard that the setup is judged by.
             let purpose = Some(Purpose::HighAvailability);
             let mut runner = Runner::new(world, Options { seeds: 1, fixes: false, purpose, ..limits })?;
-            Ok(PartialAudit { grid: Grid::new(runner.plan().await?), runner })
+            let plan = runner.plan().await.map_err(|reason| RetestError::NoBaseline { reason })?;
+            Ok(PartialAudit { grid: Grid::new(plan), runner })
         })
     }
 
@@ -89,20 +122,21 @@ pub fn flaws<'a>(
     world: &'a World,
     failures: &'a [Failure],
     limits: &'a Options,
-) -> Boxed<'a, Result<Retest, String>> {
+) -> Boxed<'a, Result<Retest, RetestError>> {
     Box::pin(async move {
         let PartialAudit { mut runner, mut grid } = PartialAudit::of(world, limits.clone()).await?;
         if let Some(obstacle) = grid.plan.obstacle.take() {
-            return Err(obstacle);
+            return Err(RetestError::Obstacle { obstacle });
         }
         let cases = grid.plan.cases.clone();
         for (at, case) in cases.iter().enumerate().filter(|(_, case)| failures.contains(&case.failure)) {
             if case.same_as.is_none() && !case.is_skipped {
-                grid.add(at, 0, Ok(runner.measure(None, case, 0).await?));
+                let run = runner.measure(None, case, 0).await;
+                grid.add(at, 0, Ok(run.map_err(|reason| RetestError::RunAbandoned { reason })?));
             }
             // An equivalent case comes earlier in the plan, so it has run by now.
             if !grid.has(case.same_as.unwrap_or(at), 0) {
-                return Err(format!("it cannot measure the failure “{}”", case.failure.label()));
+                return Err(RetestError::Skipped { failure: case.failure });
             }
         }
         let has_no_case = |failure: &Failure| cases.iter().all(|case| case.failure != *failure);

@@ -90,21 +90,50 @@ async fn prepare(world: World) -> Step<Rc<Prepared>> {
     Ok(Rc::new(Prepared { baseline: Baseline::measure(settled.clone()).await?, settled, stopped }))
 }
 
+/// Why an audit cannot start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AuditError {
+    /// The number of seeds is out of range.
+    #[error("The number of seeds must be 1 to {SEEDS_MAX}, not {seeds}.")]
+    InvalidSeeds {
+        /// The requested number.
+        seeds: u32,
+    },
+    /// There are more than [`NODES_MAX`] nodes.
+    #[error(
+        "An audit covers at most {NODES_MAX} nodes, not {nodes}. Audit the same configuration with fewer shards."
+    )]
+    TooManyNodes {
+        /// Their number.
+        nodes: usize,
+    },
+    /// Pairs of failures are requested for more than [`PAIR_NODES_MAX`] nodes.
+    #[error(
+        "Pairs of failures are tried on at most {PAIR_NODES_MAX} nodes, not {nodes}. Audit without pairs."
+    )]
+    TooManyNodesForPairs {
+        /// Their number.
+        nodes: usize,
+    },
+    /// The servers are a managed service.
+    #[error(
+        "A managed service cannot be audited, because its provider controls failover and settings. Test your \
+         application against it instead."
+    )]
+    ManagedService,
+}
+
 /// Checks the size of an audit. A cluster takes quadratic memory, so call this before building one.
 ///
 /// # Errors
 /// There are too many nodes, or the options are invalid.
-pub fn check_limits(nodes: usize, options: &Options) -> Result<(), String> {
+pub fn check_limits(nodes: usize, options: &Options) -> Result<(), AuditError> {
     if !(1..=SEEDS_MAX).contains(&options.seeds) {
-        return Err(format!("The number of seeds must be 1 to {SEEDS_MAX}, not {}.", options.seeds));
+        return Err(AuditError::InvalidSeeds { seeds: options.seeds });
     } else if nodes > NODES_MAX {
-        return Err(format!(
-            "An audit covers at most {NODES_MAX} nodes, not {nodes}. Audit the same configuration with fewer shards."
-        ));
+        return Err(AuditError::TooManyNodes { nodes });
     } else if options.pairs && nodes > PAIR_NODES_MAX {
-        return Err(format!(
-            "Pairs of failures are tried on at most {PAIR_NODES_MAX} nodes, not {nodes}. Audit without pairs."
-        ));
+        return Err(AuditError::TooManyNodesForPairs { nodes });
     }
     Ok(())
 }
@@ -114,10 +143,10 @@ impl Runner {
     ///
     /// # Errors
     /// The options are invalid, or the world is too large.
-    pub fn new(world: &World, options: Options) -> Result<Runner, String> {
+    pub fn new(world: &World, options: Options) -> Result<Runner, AuditError> {
         let nodes = (0..world.setup().nodes.len() as u32).filter(|&node| !world.is_removed(node)).count();
         if world.is_managed() {
-            return Err("A managed service cannot be audited, because its provider controls failover and settings. Test your application against it instead.".into());
+            return Err(AuditError::ManagedService);
         }
         check_limits(nodes, &options)?;
         let mut world = world.unobserved();

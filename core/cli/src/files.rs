@@ -11,6 +11,7 @@ use std::rc::Rc;
 use vitrine_audit::cause::Cause;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::model::{Gap, GapClass, Gaps};
+use vitrine_files::incoming::collect::CollectError;
 use vitrine_files::incoming::{Found, Incoming, InputFile, Kind, ReadAt};
 use vitrine_files::outgoing::Secrets;
 use vitrine_files::path::file_name;
@@ -36,19 +37,48 @@ pub enum Entry {
     Stream,
 }
 
-/// The computer that the command runs on. Its errors are short, such as "permission denied".
+/// Why a path cannot be read, in a few words. The common causes read the same on every system.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum HostError {
+    /// It does not exist.
+    #[error("no such file or directory")]
+    NotFound,
+    /// The user may not read it.
+    #[error("permission denied")]
+    PermissionDenied,
+    /// It was not dropped on the page.
+    #[error("it is not among the files")]
+    NotDropped,
+    /// It is a stream where a file is needed.
+    #[error("it is not a regular file")]
+    NotAFile,
+    /// It is a stream of more than [`STREAM_LEN_MAX`] bytes.
+    #[error("it has more than {} MiB, so save it as a file first", STREAM_LEN_MAX >> 20)]
+    StreamTooLong,
+    /// It is the address of a server that cannot be read.
+    #[error(transparent)]
+    Snapshot(#[from] CollectError),
+    /// The operating system or Node.js reports an error.
+    #[error("{reason}")]
+    System {
+        /// Its message.
+        reason: String,
+    },
+}
+
+/// The computer that the command runs on.
 pub trait Host {
     /// Opens a path, following symbolic links.
     ///
     /// # Errors
     /// The path cannot be read.
-    fn open(&self, path: &str) -> Result<Entry, String>;
+    fn open(&self, path: &str) -> Result<Entry, HostError>;
 
     /// Reads a stream, or standard input for `-`. May stop once it has more than [`STREAM_LEN_MAX`] bytes.
     ///
     /// # Errors
     /// The stream cannot be read.
-    fn read_stream(&self, path: &str) -> Result<Vec<u8>, String>;
+    fn read_stream(&self, path: &str) -> Result<Vec<u8>, HostError>;
 
     /// Returns whether a path is a symbolic link.
     fn is_link(&self, path: &str) -> bool;
@@ -213,11 +243,9 @@ fn names(working_folder: &str, operands: &[String]) -> Vec<String> {
     operands.iter().zip(1..).map(name).collect()
 }
 
-fn read_stream(host: &dyn Host, path: &str) -> Result<Vec<u8>, String> {
+fn read_stream(host: &dyn Host, path: &str) -> Result<Vec<u8>, HostError> {
     match host.read_stream(path)? {
-        bytes if bytes.len() > STREAM_LEN_MAX => {
-            Err(format!("it has more than {} MiB, so save it as a file first", STREAM_LEN_MAX >> 20))
-        }
+        bytes if bytes.len() > STREAM_LEN_MAX => Err(HostError::StreamTooLong),
         bytes => Ok(bytes),
     }
 }
@@ -344,7 +372,7 @@ impl Collected {
                 }
                 // Python's virtual environments often have this name.
                 Ok(Entry::Folder(_)) => continue,
-                Ok(Entry::Stream) => "it is not a regular file".to_owned(),
+                Ok(Entry::Stream) => HostError::NotAFile,
                 Err(why) => why,
             };
 

@@ -24,15 +24,17 @@ mod request;
 mod setup;
 mod sources;
 mod task;
+mod usage;
 
 pub use catalog::explain;
 pub use checked::Checked;
-pub use files::{Entry, Host, STREAM_LEN_MAX};
+pub use files::{Entry, Host, HostError, STREAM_LEN_MAX};
 pub use live::{Live, WithSnapshot};
 pub use output::{Output, Preview, printable};
-pub use page::FileAudit;
+pub use page::{FileAudit, FileAuditError};
 pub use request::{Arguments, Request};
 pub use task::{Batch, Progress, Task};
+pub use usage::{ArgumentError, UsageError};
 pub use vitrine_files::incoming::ReadAt;
 
 /// The version that `--version` prints.

@@ -13,6 +13,18 @@ use vitrine_protocol::shared::words::thousands;
 /// many already take 1.6 GB.
 const MESH_NODES_MAX: usize = 2_048;
 
+/// A setup has too many cluster nodes and Sentinels.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "A run can have at most {} cluster nodes and Sentinels, not {}, because memory grows with the square of their \
+     number. Use the same configuration with fewer shards.",
+    thousands(MESH_NODES_MAX as u64),
+    thousands(*nodes as u64)
+)]
+pub struct TooManyNodes {
+    nodes: usize,
+}
+
 /// Returns whether a node connects to all its peers, as cluster nodes and Sentinels do.
 fn is_in_mesh(conf: &str) -> bool {
     stored::is_sentinel(conf) || Config::parse(conf).is_ok_and(|config| config.cluster_enabled)
@@ -22,7 +34,7 @@ fn is_in_mesh(conf: &str) -> bool {
 pub(crate) fn check_nodes<'a>(
     confs: impl ExactSizeIterator<Item = &'a str>,
     added: usize,
-) -> Result<(), String> {
+) -> Result<(), TooManyNodes> {
     if confs.len() + added <= MESH_NODES_MAX {
         return Ok(());
     }
@@ -33,19 +45,14 @@ pub(crate) fn check_nodes<'a>(
     if nodes <= MESH_NODES_MAX {
         return Ok(());
     }
-    Err(format!(
-        "A run can have at most {} cluster nodes and Sentinels, not {}, because memory grows with the square of their \
-         number. Use the same configuration with fewer shards.",
-        thousands(MESH_NODES_MAX as u64),
-        thousands(nodes as u64),
-    ))
+    Err(TooManyNodes { nodes })
 }
 
 /// Checks the size of a scenario, with the nodes that its own steps and these `later` ones add.
 pub(crate) fn check_scenario<'a>(
     scenario: &'a Scenario,
     later: impl IntoIterator<Item = &'a TimedCommand>,
-) -> Result<(), String> {
+) -> Result<(), TooManyNodes> {
     let ops = scenario.steps.iter().chain(later).filter_map(|step| step.what.op());
     let added = ops.filter(|op| matches!(op, Op::AddNode { .. })).count();
     check_nodes(scenario.deployment.to_setup().nodes.iter().map(|node| node.conf.as_str()), added)

@@ -3,11 +3,12 @@
 //! Both read running servers into a text snapshot. `snapshot` prints or saves it, and `audit` opens it like a
 //! file. The front end, native or Node.js, does the network I/O.
 
-use crate::files::{Entry, Host};
+use crate::files::{Entry, Host, HostError};
 use crate::output::{Output, printable};
 use crate::request::{Arguments, Request};
+use crate::usage::{ArgumentError, UsageError};
 use std::rc::Rc;
-use vitrine_files::incoming::collect::{Collector, is_address};
+use vitrine_files::incoming::collect::{CollectError, Collector, is_address};
 
 /// A command that reads running servers first.
 pub struct Live {
@@ -23,7 +24,7 @@ pub struct Live {
 pub struct WithSnapshot<'a> {
     host: &'a dyn Host,
     address: String,
-    text: Result<String, String>,
+    text: Result<String, CollectError>,
 }
 
 impl Live {
@@ -34,7 +35,7 @@ impl Live {
     pub fn new(
         arguments: &Arguments,
         variable: &dyn Fn(&str) -> Option<String>,
-    ) -> Result<Option<Live>, String> {
+    ) -> Result<Option<Live>, UsageError> {
         let Arguments { command, operands, options, trailing } = arguments;
         // After `--`, `check` has the arguments of its runbook.
         let trailing = trailing.iter().flatten().filter(|_| command != "check");
@@ -44,21 +45,21 @@ impl Live {
             return Ok(None);
         }
 
-        let usage = |why: &str| format!("{why} See `vitrine snapshot --help`.");
+        let usage = |cause| UsageError { command: "snapshot".into(), cause };
         let address = match (command.as_str(), &inputs[..]) {
             ("audit" | "snapshot", &[address]) => address.clone(),
             ("audit" | "snapshot", _) => {
-                return Err(usage("Pass one address, such as redis://HOST:PORT, and no files."));
+                return Err(usage(ArgumentError::NotOneAddress));
             }
-            _ => return Err(usage("This command contacts no server. Save a snapshot, and pass that file.")),
+            _ => return Err(usage(ArgumentError::UnexpectedAddress)),
         };
 
-        let collector = Collector::new(&address, variable).map_err(|why| usage(&why))?;
+        let collector = Collector::new(&address, variable).map_err(|why| usage(why.into()))?;
         let (audit, output) = match &options[..] {
             _ if command == "audit" => (Some(Request::new(arguments.clone())?), None),
             [] => (None, None),
             [(_, path)] if !matches!(path.as_str(), "" | "-") => (None, Some(path.clone())),
-            _ => return Err(usage("--output takes one path.")),
+            _ => return Err(usage(ArgumentError::InvalidSnapshotOutput)),
         };
         Ok(Some(Live { collector, address, audit, output }))
     }
@@ -87,14 +88,14 @@ impl Live {
 }
 
 impl Host for WithSnapshot<'_> {
-    fn open(&self, path: &str) -> Result<Entry, String> {
+    fn open(&self, path: &str) -> Result<Entry, HostError> {
         match path == self.address {
             true => Ok(Entry::File(Rc::new(self.text.clone()?.into_bytes()))),
             false => self.host.open(path),
         }
     }
 
-    fn read_stream(&self, path: &str) -> Result<Vec<u8>, String> {
+    fn read_stream(&self, path: &str) -> Result<Vec<u8>, HostError> {
         self.host.read_stream(path)
     }
 

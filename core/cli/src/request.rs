@@ -4,6 +4,7 @@
 //! rejects combinations that conflict. It reads no files.
 
 use crate::discovery::Rule;
+use crate::usage::{ArgumentError, UsageError};
 use std::str::FromStr;
 use vitrine_core::sim::language::{Command, TimeCommand, parse_line};
 use vitrine_core::sim::machine::{MachineChange, MachinePart};
@@ -144,9 +145,9 @@ impl Request {
     ///
     /// # Errors
     /// What is wrong, and where to find help.
-    pub fn new(arguments: Arguments) -> Result<Request, String> {
+    pub fn new(arguments: Arguments) -> Result<Request, UsageError> {
         let command = arguments.command.clone();
-        Request::parse(arguments).map_err(|why| format!("{why} See `vitrine {command} --help`."))
+        Request::parse(arguments).map_err(|cause| UsageError { command, cause })
     }
 
     /// Returns whether its tasks are audits, each of which can use all threads.
@@ -154,22 +155,27 @@ impl Request {
         self.command == Subcommand::Audit
     }
 
-    fn parse(Arguments { command, operands, options, trailing }: Arguments) -> Result<Request, String> {
+    fn parse(
+        Arguments { command, operands, options, trailing }: Arguments,
+    ) -> Result<Request, ArgumentError> {
         let (command, needed) = match command.as_str() {
             "audit" => (Subcommand::Audit, "the files that --setup chooses from"),
             "run" => (Subcommand::Run, "a scenario"),
             "check" => (Subcommand::Check, "a runbook, a lesson or an incident"),
-            other => return Err(format!("There is no command `{other}`.")),
+            other => return Err(ArgumentError::UnknownCommand { command: other.into() }),
         };
 
         let mut request = Request { command, events_max: EVENTS_MAX, ..Request::default() };
         for (at, (name, value)) in options.iter().enumerate() {
             if !REPEATABLE.contains(&name.as_str()) && options[..at].iter().any(|(other, _)| other == name) {
-                return Err(format!("Pass --{name} only once."));
+                return Err(ArgumentError::Repeated { option: name.clone() });
             }
-            // The value of a variable may be a password.
-            let shown = if name == "var" { String::new() } else { format!(", not '{value}'") };
-            request.set(name, value).map_err(|expected| format!("--{name} takes {expected}{shown}."))?;
+            request.set(name, value).map_err(|expected| ArgumentError::InvalidValue {
+                option: name.clone(),
+                expected,
+                // The value of a variable may be a password.
+                value: (name != "var").then(|| value.clone()),
+            })?;
         }
 
         // So far, the operands are those of `-f`. Without it, `--setup` chooses among the files.
@@ -185,12 +191,12 @@ impl Request {
             // An option that lessons do not take, or arguments for a script, rule out a lesson.
             if trailing.is_some() || options.iter().any(|(name, _)| !FOR_LESSONS.contains(&name.as_str())) {
                 if request.lessons.is_some() {
-                    return Err("--lesson cannot be combined with the options for runbooks.".into());
+                    return Err(ArgumentError::LessonWithRunbookOptions);
                 }
                 request.lessons = Some(false);
             }
             if request.variants.is_some() && request.lessons.is_some() {
-                return Err("--seeds is for incidents, and cannot be combined with --lesson or the options for runbooks.".into());
+                return Err(ArgumentError::SeedsWithoutIncident);
             }
             request.inputs.arguments = trailing;
         } else {
@@ -200,29 +206,28 @@ impl Request {
         // Reject missing operands, and options that conflict.
         let inputs = || request.operands.iter().chain(&request.on);
         if request.operands.is_empty() && (!request.is_audit() || request.setup.is_some()) {
-            let place = if request.on.is_empty() { "" } else { " before --on" };
-            return Err(format!("Pass {needed}{place}."));
+            return Err(ArgumentError::MissingOperand { needed, has_setup: !request.on.is_empty() });
         }
         if !request.operands.is_empty() && !request.excluded.is_empty() {
-            return Err("--exclude applies only to an audit without FILES.".into());
+            return Err(ArgumentError::ExcludeWithFiles);
         }
         if inputs().filter(|path| *path == "-").count() > 1 {
-            return Err("Standard input (`-`) can be read only once.".into());
+            return Err(ArgumentError::RepeatedStdin);
         }
         if inputs().any(|path| Some(path) == request.output.as_ref()) {
-            return Err("--output would overwrite an input. Choose another file.".into());
+            return Err(ArgumentError::OutputOverwrites);
         }
         if inputs().chain(&request.output).any(|path| Some(path) == request.patch.as_ref()) {
-            return Err("--patch would overwrite an input or the report. Choose another file.".into());
+            return Err(ArgumentError::PatchOverwrites);
         }
         // `--patch compose.yml` reads like a request to patch that file.
         if request.patch.as_ref().is_some_and(|path| {
             [".yml", ".yaml", ".json", ".conf", ".sh"].iter().any(|it| path.ends_with(it))
         }) {
-            return Err("--patch takes the file to write, such as fix.patch.".into());
+            return Err(ArgumentError::PatchNamesSetup);
         }
         if request.patch.is_some() && !request.audit.fixes {
-            return Err("--patch cannot be combined with --no-fixes.".into());
+            return Err(ArgumentError::PatchWithoutFixes);
         }
 
         Ok(request)

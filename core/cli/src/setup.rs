@@ -11,18 +11,18 @@
 //! reproduce. A gap prevents a pass unless the deployment or `--allow-missing` accepts it.
 
 use crate::choice::{ONLY_DATA, choose, remove_samples, servers_of};
-use crate::commands::scenario::{on_version, parse, starts_code};
+use crate::commands::scenario::{VersionForPods, on_version, parse, starts_code};
 use crate::discovery::unrendered;
 use crate::files::{Collected, Host, Remarks, list, reworded};
 use crate::findings::UNREADABLE;
-use crate::limits;
+use crate::limits::{self, TooManyNodes};
 use crate::request::{EVENTS_MAX, Request};
 use crate::sources::{Input, shortest};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use vitrine_audit::Sources;
 use vitrine_audit::caches::{self, Cache};
 use vitrine_audit::cause::Cause;
+use vitrine_audit::{Audit, AuditError, Sources};
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::language::{Scenario, TimedCommand};
 use vitrine_core::sim::machine::{ALL_NODES, MachineChange};
@@ -65,6 +65,48 @@ pub(crate) struct Setup {
 /// A setup, or why there is none and what is known about its files.
 pub(crate) type Opened = Result<Setup, (String, Box<Remarks>)>;
 
+/// Why a setup's servers do not start.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum StartError {
+    /// The user's files cannot be turned into the servers' disks.
+    #[error("{}", reworded(.0))]
+    Import(Problem),
+    #[error(transparent)]
+    Audit(#[from] AuditError),
+    #[error(transparent)]
+    TooManyNodes(#[from] TooManyNodes),
+    #[error(transparent)]
+    VersionForPods(#[from] VersionForPods),
+    #[error("{reason}")]
+    InvalidScenario { reason: String },
+    #[error("{reason}")]
+    InvalidSavedCluster { reason: String },
+    /// The simulator rejects the deployment, or an operation that prepares it.
+    #[error("{reason}")]
+    Rejected { reason: String },
+    /// A server refuses a file on its disk.
+    #[error("{reason}")]
+    RefusedFile { reason: String },
+    #[error("The cluster could not be formed: {reason}")]
+    NotFormed { reason: String },
+    #[error("{problem}")]
+    PodsNotReady { problem: String },
+    #[error("The servers are not ready after {START_S_MAX} s of simulated time.")]
+    NotReady,
+    #[error("This scenario runs JavaScript, which only the page can do. Remove its `code` commands.")]
+    RunsJavaScript,
+    #[error("The scenario cannot run: {reason}.")]
+    ScenarioCannotRun { reason: String },
+    #[error("The scenario of the setup fails at `{line}`: {reason}")]
+    ScenarioFails { line: String, reason: String },
+    #[error("Cannot apply `{change}`: {reason}. Check --size, --keys, --writes and --memory.")]
+    InvalidMachine { change: Box<MachineChange>, reason: String },
+}
+
+fn rejected(reason: String) -> StartError {
+    StartError::Rejected { reason }
+}
+
 /// What a world is created from.
 #[derive(PartialEq)]
 enum Blueprint {
@@ -75,7 +117,7 @@ enum Blueprint {
 }
 
 /// Checks the audit's limit on the number of nodes, if the setup is for an audit.
-fn check_size(nodes: usize, audit: Option<&Options>) -> Result<(), String> {
+fn check_size(nodes: usize, audit: Option<&Options>) -> Result<(), AuditError> {
     audit.map_or(Ok(()), |options| vitrine_audit::check_limits(nodes, options))
 }
 
@@ -93,9 +135,9 @@ fn record_errors(servers: &Servers, stored: &mut Gaps) {
 }
 
 /// Builds the servers' deployment and disk images, and adds the import's notes and gaps to `remarks`.
-fn build(servers: &Servers, wall_us: u64, remarks: &mut Remarks) -> Result<Blueprint, String> {
-    let mut build = servers.build(1).map_err(|why| reworded(&why))?;
-    while !build.step().map_err(|why| reworded(&why))?.finished {}
+fn build(servers: &Servers, wall_us: u64, remarks: &mut Remarks) -> Result<Blueprint, StartError> {
+    let mut build = servers.build(1).map_err(StartError::Import)?;
+    while !build.step().map_err(StartError::Import)?.finished {}
     let ready = build.finish();
 
     // The build has recorded the servers' gaps. Scenarios of this setup need those of the other files too.
@@ -133,34 +175,48 @@ fn build(servers: &Servers, wall_us: u64, remarks: &mut Remarks) -> Result<Bluep
     Ok(Blueprint::Servers { nodes: Box::new(deployment), images: ready.images, zones: zones.collect() })
 }
 
+/// Like [`build`], but first checks the number of nodes.
+fn build_within_limits(
+    servers: &Servers,
+    audit: Option<&Options>,
+    wall_us: u64,
+    remarks: &mut Remarks,
+) -> Result<Blueprint, StartError> {
+    check_size(servers.nodes.len(), audit)?;
+    limits::check_nodes(servers.nodes.iter().map(|node| node.conf.as_str()), 0)?;
+    build(servers, wall_us, remarks)
+}
+
 /// Runs a new world until its servers are ready, and flushes their disks as the page does.
-fn start(mut world: World) -> Result<World, String> {
+fn start(mut world: World) -> Result<World, StartError> {
     let mut seconds_running = 0;
     let pods_start_s_max = if world.has_pods() { START_S_MAX } else { 0 };
     for _ in 0..START_S_MAX + pods_start_s_max {
         world.run_for(SECOND_US);
         // The servers of pods start late.
         seconds_running = if world.pods_are_starting() { 0 } else { seconds_running + 1 };
-        if let Some(why) = begin::refused_file(&world) {
-            return Err(why);
+        if let Some(reason) = begin::refused_file(&world) {
+            return Err(StartError::RefusedFile { reason });
         }
-        if let Some(why) = world.formation().and_then(|it| it.error) {
-            return Err(format!("The cluster could not be formed: {why}"));
+        if let Some(reason) = world.formation().and_then(|it| it.error) {
+            return Err(StartError::NotFormed { reason });
         }
         if seconds_running >= START_S
             && !is_forming(&world)
             && !world.nodes().flatten().any(|node| node.status().loading)
         {
             for node in world.setup().nodes.clone() {
-                world.apply(Op::SyncDisk { node: node.name })?;
+                world.apply(Op::SyncDisk { node: node.name }).map_err(rejected)?;
             }
             return Ok(world);
         }
     }
 
     let problems = if world.has_pods() { pod_start::problems(&world) } else { Vec::new() };
-    let general = || format!("The servers are not ready after {START_S_MAX} s of simulated time.");
-    Err(problems.into_iter().next().unwrap_or_else(general))
+    Err(problems
+        .into_iter()
+        .next()
+        .map_or(StartError::NotReady, |problem| StartError::PodsNotReady { problem }))
 }
 
 /// Runs until a new cluster has formed and its replicas have connected. Declaring a size before that would
@@ -179,15 +235,13 @@ fn finish_first_syncs(world: &mut World) {
 }
 
 /// Returns the world at the end of a scenario.
-fn play(scenario: &Scenario) -> Result<World, String> {
+fn play(scenario: &Scenario) -> Result<World, StartError> {
     if scenario.steps.iter().any(|step| starts_code(&step.what).is_some()) {
-        return Err(
-            "This scenario runs JavaScript, which only the page can do. Remove its `code` commands.".into()
-        );
+        return Err(StartError::RunsJavaScript);
     }
 
     let (world, outcome) =
-        scenario.run(EVENTS_MAX).map_err(|why| format!("The scenario cannot run: {why}."))?;
+        scenario.run(EVENTS_MAX).map_err(|reason| StartError::ScenarioCannotRun { reason })?;
     // Another version of the engine has other hashes.
     let is_real_failure = |line: &str| scenario.warning().is_none() || !line.starts_with("expect hash");
     if let Some(failed) = outcome.failures.iter().chain(&outcome.refused).find(|it| is_real_failure(&it.line))
@@ -198,7 +252,7 @@ fn play(scenario: &Scenario) -> Result<World, String> {
             [first, second, _] if first != "expect" => format!("{first} {second} …"),
             _ => failed.line.clone(),
         };
-        return Err(format!("The scenario of the setup fails at `{line}`: {}", failed.why));
+        return Err(StartError::ScenarioFails { line, reason: failed.why.clone() });
     }
 
     // A scenario with commands has chosen the state to start from.
@@ -308,9 +362,9 @@ impl Setup {
 
         let blueprint = offer.and_then(|offer| match offer {
             Offer::Servers(servers) => {
-                check_size(servers.nodes.len(), audit.as_ref())?;
-                limits::check_nodes(servers.nodes.iter().map(|node| node.conf.as_str()), 0)?;
-                let mut blueprint = build(servers, host.wall_us(), &mut remarks)?;
+                let mut blueprint =
+                    build_within_limits(servers, audit.as_ref(), host.wall_us(), &mut remarks)
+                        .map_err(|why| why.to_string())?;
                 if let Blueprint::Servers { nodes, .. } = &mut blueprint
                     && request.is_audit()
                 {
@@ -368,7 +422,7 @@ impl Setup {
     }
 
     /// Creates a world directly from servers that have no data files, and discards the remarks.
-    pub fn world_of(servers: &Servers, machines: &[MachineChange]) -> Result<World, String> {
+    pub fn world_of(servers: &Servers, machines: &[MachineChange]) -> Result<World, StartError> {
         let mut remarks = Remarks::default();
         let blueprint = build(servers, 0, &mut remarks)?;
         Setup { blueprint, version: None, machines: machines.into(), audit: None, remarks, sources: None }
@@ -438,31 +492,37 @@ impl Setup {
     }
 
     /// Creates the running world, with the requested sizes and memory. It is the same every time.
-    pub fn world(&self) -> Result<World, String> {
+    pub fn world(&self) -> Result<World, StartError> {
         let mut world = self.world_before_machine_changes()?;
         if !self.machines.is_empty() {
             finish_first_syncs(&mut world);
         }
         for change in &self.machines {
-            let failed =
-                |why| format!("Cannot apply `{change}`: {why}. Check --size, --keys, --writes and --memory.");
+            let failed = |reason| StartError::InvalidMachine { change: Box::new(change.clone()), reason };
             world.apply(Op::SetMachine { node: ALL_NODES.into(), change: change.clone() }).map_err(failed)?;
         }
         Ok(world)
     }
 
+    /// Starts an audit of a new world on this thread.
+    pub fn start_audit(&self, options: &Options) -> Result<Audit, StartError> {
+        Ok(Audit::new(&self.world()?, options.clone())?.with_sources(self.sources.clone()))
+    }
+
     /// Creates the running world, without the sizes and memory of the command line.
-    fn world_before_machine_changes(&self) -> Result<World, String> {
+    fn world_before_machine_changes(&self) -> Result<World, StartError> {
         match &self.blueprint {
             Blueprint::Servers { nodes, images, zones } => {
-                let mut world = World::redeploy(for_first_start((**nodes).clone()), images, nodes.wall_us)?;
+                let mut world = World::redeploy(for_first_start((**nodes).clone()), images, nodes.wall_us)
+                    .map_err(rejected)?;
                 for (zone, nodes) in zones.clone() {
-                    world.apply(Op::Zone { zone, nodes })?;
+                    world.apply(Op::Zone { zone, nodes }).map_err(rejected)?;
                 }
                 start(world)
             }
             Blueprint::Scenario(text) => {
-                let scenario = on_version(parse(text)?.scenario, self.version)?;
+                let source = parse(text).map_err(|reason| StartError::InvalidScenario { reason })?;
+                let scenario = on_version(source.scenario, self.version)?;
                 let ops = scenario.steps.iter().filter_map(|step| step.what.op());
                 let removed = ops.filter(|op| matches!(op, Op::RemoveNode { .. })).count();
                 check_size(scenario.deployment.nodes.len().saturating_sub(removed), self.audit.as_ref())?;
@@ -470,7 +530,9 @@ impl Setup {
                 play(&scenario)
             }
             Blueprint::SavedCluster(text) => {
-                let world = Engine::open_backup(text)?.world().clone();
+                let engine = Engine::open_backup(text);
+                let world =
+                    engine.map_err(|reason| StartError::InvalidSavedCluster { reason })?.world().clone();
                 check_size(world.setup().nodes.len(), self.audit.as_ref())?;
                 limits::check_nodes(world.setup().nodes.iter().map(|node| node.conf.as_str()), 0)?;
                 start(world)

@@ -215,7 +215,7 @@ impl Input<'_> {
             };
             // A patch must leave the same setup, with no more gaps than before.
             let same = named(&from).or_else(base).filter(|it| it.gaps().open.len() <= gaps);
-            Setup::world_of(same.ok_or("the patched files describe another setup")?, &machines)
+            Setup::world_of(same?, &machines).ok()
         };
 
         Sources { texts, definitions, extenders, origins, fallback, import: Arc::new(import) }

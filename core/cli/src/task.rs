@@ -83,20 +83,21 @@ impl Task {
                 if let Some(report) = audit::reused(setup, extras) {
                     return Ok(Box::new(incident::Writer::new(report, extras)));
                 }
-                let audit = vitrine_audit::Audit::new(&setup.world()?, options.clone())?
-                    .with_sources(setup.sources.clone());
+                let audit = setup.start_audit(options).map_err(|why| why.to_string())?;
                 Box::new(audit::Serial { audit, extras: extras.clone(), writer: None })
             }
             Work::Scenario { text, events_max, version, is_verbose } => {
                 Box::new(scenario::Run::new(text, *events_max, *version, *is_verbose)?)
             }
             Work::Runbook { text, setup, inputs, fail_on_warning } => {
-                Box::new(check::Runbook::new(&setup.world()?, text, inputs.clone(), *fail_on_warning)?)
+                let world = setup.world().map_err(|why| why.to_string())?;
+                let check = check::Runbook::new(&world, text, inputs.clone(), *fail_on_warning);
+                Box::new(check.map_err(|why| why.to_string())?)
             }
             Work::Lesson { text } => {
                 // The check itself reports a text that does not parse.
                 if let Ok(lesson) = Lesson::parse(text) {
-                    limits::check_scenario(&lesson.world, [])?;
+                    limits::check_scenario(&lesson.world, []).map_err(|why| why.to_string())?;
                 }
                 Box::new(vitrine_session::engine::lesson_check::LessonCheck::new(text)?)
             }
@@ -104,7 +105,8 @@ impl Task {
                 // Each variant can choose another size.
                 for incident in (0..*variants).filter_map(|seed| Incident::parse(text, seed.into()).ok()) {
                     let steps = incident.setup.iter().chain(&incident.trigger);
-                    limits::check_scenario(&incident.world, steps.map(|step| &step.timed))?;
+                    limits::check_scenario(&incident.world, steps.map(|step| &step.timed))
+                        .map_err(|why| why.to_string())?;
                 }
                 Box::new(incident::Check::new(text, *variants))
             }
@@ -158,7 +160,9 @@ impl Task {
                 let report = audit::in_parallel(setup, options.clone(), threads, on_progress, &mut |it| {
                     on_verdict(self.verdict(&it))
                 });
-                report.map(|report| Box::new(incident::Writer::new(report, extras)) as _)
+                report
+                    .map_err(|why| why.to_string())
+                    .map(|report| Box::new(incident::Writer::new(report, extras)) as _)
             }
             _ => self.start(),
         };

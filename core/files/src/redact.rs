@@ -6,7 +6,7 @@
 pub use crate::directive::redacted_line;
 
 use crate::directive::first_word;
-use crate::outgoing::StandIn;
+use crate::outgoing::{AnonymizeError, StandIn};
 use vitrine_collections::OrdMap;
 use vitrine_core::config::Config;
 use vitrine_core::sim::files::FileBody;
@@ -75,7 +75,7 @@ fn hide_in_rules(line: &str) -> String {
 ///
 /// # Errors
 /// A file cannot be read, or the run is too large for a scenario.
-pub fn without_secrets(world: &World) -> Result<Scenario, String> {
+pub fn without_secrets(world: &World) -> Result<Scenario, AnonymizeError> {
     let mut scenario = StandIn::new(world).scenario()?;
     hide_invalid_lines(&mut scenario);
     Ok(scenario)

@@ -4,6 +4,7 @@
 //! arguments and variables that the parsed script reads. A `Need` tells the user about an input that the
 //! runbook accepts or lacks.
 
+use crate::error::CheckError;
 use crate::script::source::SourceLine;
 use crate::script::tree::{self, is_positional, render_word, render_words};
 use crate::words::clipped;
@@ -25,7 +26,7 @@ pub fn placeholder_name(placeholder: &str) -> &str {
 }
 
 /// Rejects inputs that exceed the limits.
-pub fn validate(inputs: &Inputs) -> Result<(), String> {
+pub fn validate(inputs: &Inputs) -> Result<(), CheckError> {
     let variables: Vec<String> = inputs.variables.values().cloned().collect();
     let lists = [
         inputs.arguments.as_deref().unwrap_or_default(),
@@ -36,12 +37,9 @@ pub fn validate(inputs: &Inputs) -> Result<(), String> {
     ];
     let is_wrong = |value: &String| value.len() > VALUE_LEN_MAX || value.contains(['\n', '\r']);
     if !(1..=RUNS_MAX).contains(&inputs.runs) {
-        Err(format!("A check has 1 to {RUNS_MAX} runs."))
+        Err(CheckError::InvalidRuns { limit: RUNS_MAX })
     } else if lists.iter().any(|list| list.len() > VALUES_MAX || list.iter().any(is_wrong)) {
-        Err(format!(
-            "A check accepts up to {VALUES_MAX} arguments, variables, answers, patterns and sections. Each is one line of up to {} KiB.",
-            VALUE_LEN_MAX >> 10
-        ))
+        Err(CheckError::InputsTooLarge { count_max: VALUES_MAX, len_max: VALUE_LEN_MAX })
     } else {
         Ok(())
     }
@@ -49,7 +47,7 @@ pub fn validate(inputs: &Inputs) -> Result<(), String> {
 
 /// Replaces the placeholders that have values. Returns all placeholders, with `missing` set on those that
 /// have none.
-pub fn replace_placeholders(inputs: &Inputs, source: &mut [SourceLine]) -> Result<Vec<Need>, String> {
+pub fn replace_placeholders(inputs: &Inputs, source: &mut [SourceLine]) -> Result<Vec<Need>, CheckError> {
     let value_of = |name: &str| inputs.variables.get(name).or(inputs.variables.get(placeholder_name(name)));
     let mut found = Vec::new();
     let mut total_len = 0;
@@ -68,9 +66,7 @@ pub fn replace_placeholders(inputs: &Inputs, source: &mut [SourceLine]) -> Resul
             code += value.map_or(&rest[start..end], String::as_str);
             rest = &rest[end..];
             if total_len + code.len() > 2 * TEXT_LEN_MAX {
-                return Err(
-                    "With its placeholders replaced, the runbook is too long. Use shorter values.".into()
-                );
+                return Err(CheckError::TooLongWithValues);
             }
         }
         source_line.code = code + rest;

@@ -26,6 +26,7 @@ mod containers;
 mod coverage;
 mod dataset;
 mod declarations;
+mod error;
 mod example;
 mod findings;
 mod goals;
@@ -52,6 +53,7 @@ mod verdict;
 mod words;
 mod workspace;
 
+pub use error::CheckError;
 pub use example::example;
 pub use read::LINES_MAX;
 pub use verdict::qualify;
@@ -79,7 +81,7 @@ impl Check {
     ///
     /// # Errors
     /// The text is too long or has no command, or the inputs are invalid for it.
-    pub fn new(world: &World, text: &str, inputs: Inputs) -> Result<Check, String> {
+    pub fn new(world: &World, text: &str, inputs: Inputs) -> Result<Check, CheckError> {
         inputs::validate(&inputs)?;
         if let Some(goal) = &inputs.goal {
             goals::validate(goal, world)?;

@@ -61,9 +61,10 @@ pub use pattern::matches_glob;
 pub use sed::{backup_path, sed};
 pub use settings::Configure;
 pub use state::{Scope, State};
-pub use word::{placeholder_at, placeholder_in};
+pub use word::{PlaceholderError, placeholder_at, placeholder_in};
 
 use expand::Expand;
+use options::OptionError;
 use std::pin::Pin;
 
 /// The longest value or output, in bytes.
@@ -97,6 +98,18 @@ impl From<String> for Halt {
 impl From<&str> for Halt {
     fn from(why: &str) -> Halt {
         Halt::Unclear(why.to_owned())
+    }
+}
+
+impl From<OptionError> for Halt {
+    fn from(error: OptionError) -> Halt {
+        Halt::Unclear(error.to_string())
+    }
+}
+
+impl From<PlaceholderError> for Halt {
+    fn from(error: PlaceholderError) -> Halt {
+        Halt::Unclear(error.to_string())
     }
 }
 

@@ -4,6 +4,29 @@
 //! `Options::of(args, "n")` says that `-n` takes a value. Then `value("n")` is `Some("5")`, `has("q quiet")`
 //! is true, and `rest` is `["FILE"]`.
 
+/// An option that a simulated program cannot follow.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OptionError {
+    /// Its value must be an integer.
+    #[error("`{value}` is invalid or unsupported here. Write an integer.")]
+    NotAnInteger {
+        /// The value.
+        value: String,
+    },
+    /// It is not simulated.
+    #[error("The option `{}{name}` of `{program}` is not supported here. Remove it.", dashes(name))]
+    Unsupported {
+        /// The program's name.
+        program: String,
+        /// The option's name without dashes.
+        name: String,
+    },
+}
+
+fn dashes(name: &str) -> &'static str {
+    if name.len() > 1 { "--" } else { "-" }
+}
+
 /// A parsed command line.
 pub struct Options<'a> {
     /// Each option's name without dashes, and its value or an empty string.
@@ -100,20 +123,16 @@ impl<'a> Options<'a> {
     }
 
     /// The value of an option as a number.
-    pub fn number(&self, names: &'static str) -> Result<Option<usize>, String> {
-        let parse = |value: &str| {
-            value.parse().map_err(|_| format!("`{value}` is invalid or unsupported here. Write an integer."))
-        };
+    pub fn number(&self, names: &'static str) -> Result<Option<usize>, OptionError> {
+        let parse =
+            |value: &str| value.parse().map_err(|_| OptionError::NotAnInteger { value: value.into() });
         self.value(names).map(parse).transpose()
     }
 
     /// Fails if an option is not among `names`.
-    pub fn only(&self, program: &str, names: &str) -> Result<(), String> {
+    pub fn only(&self, program: &str, names: &str) -> Result<(), OptionError> {
         match self.found.iter().find(|(name, _)| !names.split(' ').any(|other| other == name)) {
-            Some((name, _)) => {
-                let dashes = if name.len() > 1 { "--" } else { "-" };
-                Err(format!("The option `{dashes}{name}` of `{program}` is not supported here. Remove it."))
-            }
+            Some((name, _)) => Err(OptionError::Unsupported { program: program.into(), name: name.clone() }),
             None => Ok(()),
         }
     }

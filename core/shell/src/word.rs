@@ -52,12 +52,20 @@ pub fn placeholder_at(text: &str) -> Option<&str> {
         .then(|| &text[..open.len() + inside.len() + close.len()])
 }
 
+/// A word is a placeholder that has not been replaced.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "`{placeholder}` is a placeholder. Replace it with the value; for a node ID write \
+     `$(redis-cli -h HOST -p PORT CLUSTER MYID)` or `$id(NAME)`."
+)]
+pub struct PlaceholderError {
+    placeholder: String,
+}
+
 /// Refuses a word that is a placeholder.
-pub fn placeholder_in(word: &str) -> Result<(), String> {
+pub fn placeholder_in(word: &str) -> Result<(), PlaceholderError> {
     match placeholder_at(word).filter(|found| found.len() == word.len()) {
-        Some(found) => Err(format!(
-            "`{found}` is a placeholder. Replace it with the value; for a node ID write `$(redis-cli -h HOST -p PORT CLUSTER MYID)` or `$id(NAME)`."
-        )),
+        Some(found) => Err(PlaceholderError { placeholder: found.to_owned() }),
         None => Ok(()),
     }
 }

@@ -22,7 +22,9 @@ impl Job {
     /// Returns `None` if the files cannot be audited, and tells the page why.
     pub fn start(number: u32, request: FilesRequest, files: Vec<File>) -> Option<Job> {
         let files = files.into_iter().map(|file| Ok(Rc::new(DroppedFile::new(file)?) as Rc<dyn ReadAt>));
-        let audit = files.collect::<Result<_, String>>().and_then(|files| FileAudit::new(request, files));
+        let audit = files
+            .collect::<Result<_, String>>()
+            .and_then(|files| FileAudit::new(request, files).map_err(|why| why.to_string()));
         let audit = audit.map_err(|why| post(&FromWorker::FilesAudited { number, result: Err(why) })).ok()?;
         Some(Job { number, audit, reported_ms: 0.0 })
     }

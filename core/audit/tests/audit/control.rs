@@ -28,10 +28,8 @@ fn threads_give_the_same_report() {
     assert!(seen.iter().all(|it| it.done <= it.total) && seen.iter().any(|it| it.testing_fixes));
     assert_eq!(seen.last().map(|it| it.total - it.done), Some(0));
     assert!(serial.cells.iter().all(|cell| cell.runs == 2));
-    assert_eq!(
-        audit_in_parallel(&|| Err("no file".into()), None, quick(), 2, &mut |_| (), &mut drop),
-        Err("no file".into())
-    );
+    let unopened = audit_in_parallel(&|| Err("no file".into()), None, quick(), 2, &mut |_| (), &mut drop);
+    assert_eq!(unopened.unwrap_err().to_string(), "no file");
 }
 
 #[test]
@@ -60,7 +58,10 @@ fn the_grid_fills_in_and_a_stopped_audit_does_not_pass() {
 #[test]
 fn too_much_is_refused() {
     let refusal = |shards, options| {
-        Audit::new(&World::new(Setup::cluster(1, shards, 0, 5000)).unwrap(), options).err().unwrap()
+        Audit::new(&World::new(Setup::cluster(1, shards, 0, 5000)).unwrap(), options)
+            .err()
+            .unwrap()
+            .to_string()
     };
     assert!(refusal(3, Options { seeds: 0, ..quick() }).contains("1 to 20"));
     assert!(refusal(3, Options { seeds: 21, ..quick() }).contains("1 to 20"));

@@ -260,13 +260,13 @@ pub fn in_parallel(
     threads: usize,
     on_progress: &mut dyn FnMut(Progress),
     on_verdict: &mut dyn FnMut(Report),
-) -> Result<Report, String> {
+) -> Result<Report, vitrine_audit::ParallelError> {
     /// The most data that all threads together load, in bytes. Each has its own copy, which takes several
     /// times its size in memory.
     const DATA_LEN_MAX: usize = 256 << 20;
     let threads = threads.min(DATA_LEN_MAX / setup.data_len().max(1)).max(1);
     vitrine_audit::audit_in_parallel(
-        &|| setup.world(),
+        &|| Ok(setup.world()?),
         setup.sources.as_ref(),
         options,
         threads,

@@ -19,7 +19,7 @@ use vitrine_data::runbook::{self, Inputs, NeedKind, Report};
 use vitrine_files::incoming::{InputFile, Kind, recognise};
 use vitrine_files::path::file_name;
 use vitrine_protocol::on_call::incident::is_incident;
-use vitrine_runbook::Check;
+use vitrine_runbook::{Check, CheckError};
 use vitrine_session::engine::lesson_check::{LessonCheck, LessonVerdict};
 
 /// Returns a task for each operand. All runbooks share one setup: that of `--on`, or a default cluster.
@@ -87,7 +87,12 @@ pub struct Runbook {
 }
 
 impl Runbook {
-    pub fn new(world: &World, text: &str, inputs: Inputs, fail_on_warning: bool) -> Result<Runbook, String> {
+    pub fn new(
+        world: &World,
+        text: &str,
+        inputs: Inputs,
+        fail_on_warning: bool,
+    ) -> Result<Runbook, CheckError> {
         Ok(Runbook {
             check: Check::new(world, text, Inputs { hides_secrets: true, ..inputs })?,
             lines: text.lines().count() as u64,

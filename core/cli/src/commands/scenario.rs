@@ -83,12 +83,15 @@ pub fn parse(text: &str) -> Result<Source, String> {
     }
 }
 
+/// `--compatibility` was passed for a scenario with pods.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("Pods run the versions of their images. Remove --compatibility, and change the images.")]
+pub struct VersionForPods;
+
 /// Returns a scenario on another version, if one is given.
-pub fn on_version(scenario: Scenario, version: Option<Version>) -> Result<Scenario, String> {
+pub fn on_version(scenario: Scenario, version: Option<Version>) -> Result<Scenario, VersionForPods> {
     if version.is_some() && scenario.deployment.has_manifest() {
-        return Err(
-            "Pods run the versions of their images. Remove --compatibility, and change the images.".into()
-        );
+        return Err(VersionForPods);
     }
     Ok(version.map(|version| scenario.on_version(version)).unwrap_or(scenario))
 }
@@ -140,8 +143,8 @@ impl Run {
         source
             .lines
             .retain(|_| !steps.next().is_some_and(|step| version.is_some() && expects_hash(&step.what)));
-        source.scenario = on_version(source.scenario, version)?;
-        crate::limits::check_scenario(&source.scenario, [])?;
+        source.scenario = on_version(source.scenario, version).map_err(|why| why.to_string())?;
+        crate::limits::check_scenario(&source.scenario, []).map_err(|why| why.to_string())?;
         let mut player = source.play()?;
         let runner = Rc::new(NoRunner::default());
         player.host_mut().run_apps_with(runner.clone());

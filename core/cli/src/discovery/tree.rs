@@ -1,6 +1,6 @@
 //! Lists the files of a repository without reading them.
 
-use crate::files::{Entry, Host};
+use crate::files::{Entry, Host, HostError};
 use crate::policy;
 use glob::{MatchOptions, Pattern};
 use vitrine_collections::OrderBy;
@@ -62,7 +62,7 @@ pub struct Tree {
     /// The exclusions of each vitrine.toml, followed by those of the command line.
     pub excluded: Vec<Rule>,
     /// Each path that cannot be read, and why.
-    pub unreadable: Vec<(String, String)>,
+    pub unreadable: Vec<(String, HostError)>,
 }
 
 impl Tree {

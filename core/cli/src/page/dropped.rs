@@ -1,12 +1,10 @@
 //! Presents the files that were dropped on the page as a file system.
 
-use crate::files::{Entry, Host, components};
+use crate::files::{Entry, Host, HostError, components};
 use crate::policy;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_files::incoming::ReadAt;
-
-const NOT_FOUND: &str = "it is not among the files";
 
 /// An in-memory `Host` that has only the dropped files.
 pub struct Dropped {
@@ -44,18 +42,18 @@ impl Dropped {
 }
 
 impl Host for Dropped {
-    fn open(&self, path: &str) -> Result<Entry, String> {
+    fn open(&self, path: &str) -> Result<Entry, HostError> {
         let path = format!("/{}", components(&self.working_folder, path).join("/"));
         if let Some(file) = self.files.get(&path) {
             return Ok(Entry::File(file.clone()));
         }
         let folder = format!("{}/", path.trim_end_matches('/'));
         let names = entries(self.files.iter().filter_map(|it| it.0.strip_prefix(&folder)));
-        if names.is_empty() { Err(NOT_FOUND.into()) } else { Ok(Entry::Folder(names)) }
+        if names.is_empty() { Err(HostError::NotDropped) } else { Ok(Entry::Folder(names)) }
     }
 
-    fn read_stream(&self, _: &str) -> Result<Vec<u8>, String> {
-        Err(NOT_FOUND.into())
+    fn read_stream(&self, _: &str) -> Result<Vec<u8>, HostError> {
+        Err(HostError::NotDropped)
     }
 
     fn is_link(&self, _: &str) -> bool {

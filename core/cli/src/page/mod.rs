@@ -7,6 +7,7 @@ mod tests;
 use crate::commands::audit::PatchInput;
 use crate::files::Remarks;
 use crate::request::Request;
+use crate::setup::StartError;
 use crate::task::Work;
 use dropped::Dropped;
 use std::rc::Rc;
@@ -21,6 +22,23 @@ pub struct FileAudit {
     stage: Stage,
     name: String,
     remarks: Remarks,
+}
+
+/// Why dropped files cannot be audited.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum FileAuditError {
+    /// The files cannot be opened as a setup.
+    #[error("{headline}")]
+    InvalidInput {
+        /// The headline of the command's report on the same files.
+        headline: String,
+    },
+    /// The servers or their audit do not start.
+    #[error(transparent)]
+    Start(#[from] StartError),
+    /// The files are something other than a setup.
+    #[error("These files describe no servers.")]
+    NoServers,
 }
 
 enum Stage {
@@ -51,7 +69,7 @@ impl FileAudit {
     ///
     /// # Errors
     /// The files describe no setup that can be audited.
-    pub fn new(request: FilesRequest, files: Vec<Rc<dyn ReadAt>>) -> Result<FileAudit, String> {
+    pub fn new(request: FilesRequest, files: Vec<Rc<dyn ReadAt>>) -> Result<FileAudit, FileAuditError> {
         let host = Dropped::new(&request.paths, files, request.wall_us);
         let mut request = Request {
             operands: host.operands.clone(),
@@ -62,26 +80,24 @@ impl FileAudit {
         let task = request.tasks(&host).swap_remove(0);
         // An error in the files is a finding, even if it keeps the servers from starting.
         let is_broken = task.early_verdict().is_some();
-        let unaudited = |why: String| match &task.remarks.terms {
+        let unaudited = |why: FileAuditError| match &task.remarks.terms {
             Some(terms) if is_broken => {
-                Ok(Stage::Patching(Box::new(terms.unaudited(&why, &task.remarks)), None))
+                Ok(Stage::Patching(Box::new(terms.unaudited(&why.to_string(), &task.remarks)), None))
             }
             _ => Err(why),
         };
 
         let stage = match task.work {
-            Work::Audit { setup, options, .. } => {
-                match setup.world().and_then(|it| Audit::new(&it, options.clone())) {
-                    Ok(audit) => Stage::Auditing(
-                        Box::new(audit.with_sources(setup.sources.clone())),
-                        setup.sources.map(|it| Box::new(PatchInput::new(it, &options, &task.remarks))),
-                    ),
-                    Err(why) => unaudited(why)?,
-                }
-            }
+            Work::Audit { setup, options, .. } => match setup.start_audit(&options) {
+                Ok(audit) => Stage::Auditing(
+                    Box::new(audit),
+                    setup.sources.map(|it| Box::new(PatchInput::new(it, &options, &task.remarks))),
+                ),
+                Err(why) => unaudited(why.into())?,
+            },
             Work::Refused(refused) => Stage::Patching(Box::new(refused.report()), None),
-            Work::Invalid(why) => unaudited(why)?,
-            _ => return Err("These files describe no servers.".into()),
+            Work::Invalid(headline) => unaudited(FileAuditError::InvalidInput { headline })?,
+            _ => return Err(FileAuditError::NoServers),
         };
         Ok(FileAudit { stage, name: task.name, remarks: task.remarks })
     }

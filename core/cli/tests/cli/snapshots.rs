@@ -4,7 +4,7 @@ use crate::{folder, samples, vitrine};
 use std::io::{Read, Write};
 use std::net::TcpListener;
 use vitrine_core::resp::Value;
-use vitrine_files::incoming::collect::Collector;
+use vitrine_files::incoming::collect::{CallError, Collector};
 use vitrine_files::incoming::{InputFile, Offer, Servers, recognise};
 
 const PASSWORD: &str = "hunter2-secret";
@@ -31,12 +31,12 @@ fn try_take(name: &str, address: &str, change: Change) -> Result<(String, Vec<u1
         let bytes: Option<String> = keys.iter().map(|key| recorded[key].as_str()).collect();
         let mut decoder = call.encode().1;
         let replies = bytes.and_then(|bytes| bytes.as_bytes().chunks(100).find_map(|it| decoder.feed(it)));
-        let mut replies = replies.unwrap_or(Err("connection refused".into()));
+        let mut replies = replies.unwrap_or(Err(CallError::Refused));
         keys.iter().zip(replies.iter_mut().flatten()).for_each(|(key, reply)| change(key, reply));
         collector.receive(replies);
         ports.push(call.port);
     }
-    Ok((collector.finish()?.text, ports))
+    Ok((collector.finish().map_err(|why| why.to_string())?.text, ports))
 }
 
 fn open(text: &str) -> Servers {
@@ -190,7 +190,7 @@ fn a_saved_snapshot_keeps_its_gaps_and_must_be_whole_and_alone() {
 fn no_call_starts_after_the_time_limit() {
     let mut collector = Collector::new("redis://redis.invalid", &|_| None).unwrap();
     assert!(collector.next_call(120_001).is_none());
-    assert!(collector.finish().is_err_and(|why| why.contains("time limit")));
+    assert!(collector.finish().is_err_and(|why| why.to_string().contains("time limit")));
 }
 
 #[test]

@@ -55,13 +55,17 @@ impl From<Pace> for Inputs {
     }
 }
 
+/// A line cannot be split into arguments.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("A quote in the arguments is not closed, or no space follows it.")]
+pub struct QuoteError;
+
 /// Splits a line into arguments at spaces, except inside quotes.
 ///
 /// # Errors
 /// A quote is not closed.
-pub fn split_arguments(line: &str) -> Result<Vec<String>, String> {
-    let args = vitrine_core::config::text::split_args(line.as_bytes())
-        .ok_or("A quote in the arguments is not closed, or no space follows it.")?;
+pub fn split_arguments(line: &str) -> Result<Vec<String>, QuoteError> {
+    let args = vitrine_core::config::text::split_args(line.as_bytes()).ok_or(QuoteError)?;
     Ok(args.iter().map(|arg| String::from_utf8_lossy(arg).into_owned()).collect())
 }
 

@@ -9,7 +9,7 @@ mod inputs;
 
 pub use goal::{CheckedGoal, Goal, GoalKind};
 pub use inputs::{
-    AuditPhase, AuditProgress, Inputs, LINE_PREFIX, Pace, Progress, split_arguments, var_option,
+    AuditPhase, AuditProgress, Inputs, LINE_PREFIX, Pace, Progress, QuoteError, split_arguments, var_option,
 };
 
 use crate::numbers::{count, time};

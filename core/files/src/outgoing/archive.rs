@@ -1,13 +1,38 @@
 //! Builds an export's zip archive in memory, one file at a time.
 
-use std::io::{Cursor, Write};
+use std::io::{self, Cursor, Write};
 use vitrine_core::persist::file::Source;
+use zip::result::ZipError;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
 /// How many bytes of a snapshot are serialized at a time.
 const SLICE_LEN: usize = 1 << 20;
 const SECONDS_A_DAY: u64 = 86_400;
+
+/// Why a zip cannot be written.
+#[derive(Debug, thiserror::Error)]
+pub enum ArchiveError {
+    /// A file cannot be added, as when its path is taken.
+    #[error("{path}: {error}")]
+    Add {
+        /// Its path in the archive.
+        path: String,
+        /// The cause.
+        error: ZipError,
+    },
+    /// A file's contents cannot be written.
+    #[error("{path}: {error}")]
+    Write {
+        /// Its path in the archive.
+        path: String,
+        /// The cause.
+        error: io::Error,
+    },
+    /// The archive's directory cannot be written.
+    #[error(transparent)]
+    Finish(ZipError),
+}
 
 /// A zip that is being written.
 pub struct Archive {
@@ -25,31 +50,31 @@ impl Archive {
         Archive { zip: ZipWriter::new(Cursor::default()), options }
     }
 
-    fn begin(&mut self, path: &str, executable: bool) -> Result<(), String> {
+    fn begin(&mut self, path: &str, executable: bool) -> Result<(), ArchiveError> {
         let mode = if executable { 0o755 } else { 0o644 };
         self.zip
             .start_file(path, self.options.unix_permissions(mode))
-            .map_err(|error| format!("{path}: {error}"))
+            .map_err(|error| ArchiveError::Add { path: path.into(), error })
     }
 
-    fn push(&mut self, path: &str, bytes: &[u8]) -> Result<(), String> {
-        self.zip.write_all(bytes).map_err(|error| format!("{path}: {error}"))
+    fn push(&mut self, path: &str, bytes: &[u8]) -> Result<(), ArchiveError> {
+        self.zip.write_all(bytes).map_err(|error| ArchiveError::Write { path: path.into(), error })
     }
 
     /// Adds a text file.
-    pub fn text(&mut self, path: &str, text: &str, executable: bool) -> Result<(), String> {
+    pub fn text(&mut self, path: &str, text: &str, executable: bool) -> Result<(), ArchiveError> {
         self.begin(path, executable)?;
         self.push(path, text.as_bytes())
     }
 
     /// Adds a binary file.
-    pub fn file(&mut self, path: &str, bytes: &[u8]) -> Result<(), String> {
+    pub fn file(&mut self, path: &str, bytes: &[u8]) -> Result<(), ArchiveError> {
         self.begin(path, false)?;
         self.push(path, bytes)
     }
 
     /// Streams a snapshot into the archive.
-    pub fn snapshot(&mut self, path: &str, mut source: impl Source) -> Result<(), String> {
+    pub fn snapshot(&mut self, path: &str, mut source: impl Source) -> Result<(), ArchiveError> {
         self.begin(path, false)?;
         let mut slice = Vec::new();
         loop {
@@ -63,8 +88,8 @@ impl Archive {
     }
 
     /// The bytes of the archive.
-    pub fn finish(self) -> Result<Vec<u8>, String> {
-        self.zip.finish().map(Cursor::into_inner).map_err(|error| error.to_string())
+    pub fn finish(self) -> Result<Vec<u8>, ArchiveError> {
+        self.zip.finish().map(Cursor::into_inner).map_err(ArchiveError::Finish)
     }
 }
 

@@ -10,6 +10,7 @@
 //! its data and passwords.
 
 mod archive;
+mod error;
 mod nodes_conf;
 mod omissions;
 mod place;
@@ -26,9 +27,11 @@ mod tests;
 
 pub use crate::secrets::{Secrets, comment_start};
 use archive::Archive;
-pub use place::Place;
+pub use archive::ArchiveError;
+pub use error::ExportError;
+pub use place::{Place, PlaceError};
 use server::Server;
-pub use stand_in::{Replacements, StandIn};
+pub use stand_in::{AnonymizeError, Replacements, StandIn};
 pub use versions::Versions;
 use vitrine_core::sim::World;
 
@@ -47,14 +50,10 @@ pub struct RealServers {
 /// epoch.
 ///
 /// # Errors
-/// The servers are pods, or cannot be at this place: why, in a sentence.
-pub fn real_servers(world: &World, place: &Place, wall_us: u64) -> Result<RealServers, String> {
+/// The servers are pods, or cannot be at this place.
+pub fn real_servers(world: &World, place: &Place, wall_us: u64) -> Result<RealServers, ExportError> {
     if world.has_pods() {
-        return Err(
-            "These servers are pods, which their manifest starts: run `kubectl apply -f` with it. A saved \
-                    scenario has the manifest, with other passwords."
-                .into(),
-        );
+        return Err(ExportError::Pods);
     }
 
     let mut servers = Server::all(world, place, wall_us)?;

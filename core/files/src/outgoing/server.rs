@@ -4,8 +4,9 @@
 //! users and nodes.conf. Simulated addresses are rewritten to the `Place`, the address and ports of the
 //! export.
 
-use super::archive::Archive;
-use super::place::Place;
+use super::archive::{Archive, ArchiveError};
+use super::error::ExportError;
+use super::place::{Place, PlaceError};
 use super::redis_conf::{Changes, changed};
 use super::{nodes_conf, sentinel_conf};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -62,14 +63,10 @@ impl Server {
     ///
     /// # Errors
     /// A node runs another program, or the address, ports or password of `place` do not suit these servers.
-    pub fn all(world: &World, place: &Place, wall_us: u64) -> Result<Vec<Server>, String> {
+    pub fn all(world: &World, place: &Place, wall_us: u64) -> Result<Vec<Server>, ExportError> {
         let is_real = |program| matches!(program, ProgramKind::Redis | ProgramKind::Sentinel);
         if let Some(other) = world.setup().nodes.iter().find(|node| !is_real(node.program())) {
-            let name = &other.name;
-            let program = other.program().name();
-            return Err(format!(
-                "{name} runs {program}, and only Redis servers can be saved. Save the scenario instead."
-            ));
+            return Err(ExportError::OtherProgram { node: other.name.clone(), program: other.program() });
         }
 
         let names: Vec<&str> = world.setup().nodes.iter().map(|node| node.name.as_str()).collect();
@@ -94,10 +91,7 @@ impl Server {
 
         let open = servers.iter().any(|server| server.state.as_ref().is_some_and(is_refused_by_others));
         if open && !place.address.is_loopback() {
-            return Err(format!(
-                "Choose a password. Without one, Redis accepts only local connections on {}, and replicas get no data.",
-                place.address
-            ));
+            return Err(PlaceError::NeedsPassword { address: place.address }.into());
         }
         Ok(servers)
     }
@@ -294,7 +288,7 @@ impl Server {
     }
 
     /// Adds its folder to an archive.
-    pub fn write(&self, archive: &mut Archive) -> Result<(), String> {
+    pub fn write(&self, archive: &mut Archive) -> Result<(), ArchiveError> {
         let path = |name: &str| format!("{}/{name}", self.folder);
         archive.text(&path(self.conf_name()), &self.conf, false)?;
         for (name, bytes) in &self.files {
@@ -308,9 +302,12 @@ impl Server {
             // With `appendonly yes`, Redis loads the AOF and ignores dump.rdb.
             let mut manifest = Manifest::default();
             let base = manifest.new_base(AOF, config.aof_use_rdb_preamble);
-            let manifest = (Manifest::file_name(AOF), manifest.format());
             archive.snapshot(&path(&format!("{AOF_FOLDER}/{base}")), state.aof_base())?;
-            archive.text(&path(&format!("{AOF_FOLDER}/{}", manifest.0)), &manifest.1, false)?;
+            archive.text(
+                &path(&format!("{AOF_FOLDER}/{}", Manifest::file_name(AOF))),
+                &manifest.format(),
+                false,
+            )?;
         }
         Ok(())
     }

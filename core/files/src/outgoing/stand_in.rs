@@ -8,7 +8,7 @@
 //! chooses.
 
 use super::nodes_conf;
-use crate::incoming::{InputFile, Kind, owned_slots, recognise};
+use crate::incoming::{InputFile, Kind, Problem, owned_slots, recognise};
 use crate::secrets::Passwords;
 use vitrine_core::persist::aof::manifest::Manifest;
 use vitrine_core::sim::World;
@@ -17,6 +17,35 @@ use vitrine_core::sim::kubernetes::LINKS_PATH;
 use vitrine_core::sim::language::{Command, Scenario, TimeCommand, TimedCommand, When};
 use vitrine_core::sim::model::{NodeSpec, Op};
 use vitrine_core::sim::setup::CONF_PATH;
+
+/// Why a run cannot be anonymized.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AnonymizeError {
+    /// A data file that a node starts with cannot be read.
+    #[error("{node}: {path}: {problem}")]
+    UnreadableFile {
+        /// The node's name.
+        node: String,
+        /// The file's path.
+        path: String,
+        /// What is wrong with it.
+        problem: Problem,
+    },
+    /// A data file that was uploaded during the run cannot be read.
+    #[error("{path}: {problem}")]
+    UnreadableUpload {
+        /// The file's path.
+        path: String,
+        /// What is wrong with it.
+        problem: Problem,
+    },
+    /// The run exceeds the limits of a scenario.
+    #[error("{reason}")]
+    InvalidScenario {
+        /// The simulator's message.
+        reason: String,
+    },
+}
 
 /// Anonymizes one world. A secret gets the same replacement wherever it occurs.
 pub struct StandIn<'a> {
@@ -56,7 +85,7 @@ impl<'a> StandIn<'a> {
     ///
     /// # Errors
     /// A file cannot be read, or the run exceeds the limits of a scenario.
-    pub fn scenario(mut self) -> Result<Scenario, String> {
+    pub fn scenario(mut self) -> Result<Scenario, AnonymizeError> {
         let mut scenario = self.beginning()?;
         for record in self.world.op_log() {
             let step =
@@ -66,7 +95,7 @@ impl<'a> StandIn<'a> {
 
         let end = TimeCommand::RunUntil { us: self.world.now_us(), event: None };
         scenario.steps.push(TimedCommand { when: When::Next, what: Command::Time(end) });
-        scenario.check()?;
+        scenario.check().map_err(|reason| AnonymizeError::InvalidScenario { reason })?;
         Ok(scenario)
     }
 
@@ -74,7 +103,7 @@ impl<'a> StandIn<'a> {
     ///
     /// # Errors
     /// A file cannot be read.
-    pub fn beginning(&mut self) -> Result<Scenario, String> {
+    pub fn beginning(&mut self) -> Result<Scenario, AnonymizeError> {
         let mut deployment = self.world.first_deployment().clone();
         for node in &mut deployment.nodes {
             // This also replaces the text that the node was decoded from, which has the secrets too.
@@ -87,7 +116,7 @@ impl<'a> StandIn<'a> {
         let mut scenario = Scenario::new(deployment);
         for files in self.world.first_files().chunk_by(|a, b| a.node == b.node) {
             let node = files[0].node;
-            let files = self.files_of_node(files).map_err(|why| format!("{node}: {why}"))?;
+            let files = self.files_of_node(node, files)?;
             scenario
                 .steps
                 .extend(files.into_iter().map(|(path, body)| TimedCommand::file(node, &path, body)));
@@ -97,7 +126,11 @@ impl<'a> StandIn<'a> {
 
     /// Anonymizes a node's initial files. It keeps nodes.conf, the configuration and the ACL file, replaces
     /// each dataset with generated keys, and drops everything else.
-    fn files_of_node(&mut self, files: &[FirstFile]) -> Result<Vec<(String, FileBody)>, String> {
+    fn files_of_node(
+        &mut self,
+        node: &str,
+        files: &[FirstFile],
+    ) -> Result<Vec<(String, FileBody)>, AnonymizeError> {
         let mut out = Vec::new();
         let mut data = Vec::new();
         let mut owned = None;
@@ -114,7 +147,11 @@ impl<'a> StandIn<'a> {
 
         for set in recognise(data).keys.iter().filter(|set| !set.is_empty()) {
             let keys = set.profile(self.wall_ms(self.world.first_setup().start_us), owned.as_deref());
-            let keys = FileBody::Generated(keys.map_err(|problem| format!("{}: {problem}", set.path()))?);
+            let keys = FileBody::Generated(keys.map_err(|problem| AnonymizeError::UnreadableFile {
+                node: node.into(),
+                path: set.path().into(),
+                problem,
+            })?);
             let Some(stem) = set.path().strip_suffix(".manifest") else {
                 out.push((set.path().to_owned(), keys));
                 continue;
@@ -159,7 +196,7 @@ impl<'a> StandIn<'a> {
     }
 
     /// Anonymizes an uploaded file. One of an unknown kind, or with commands in it, becomes empty.
-    fn uploaded(&mut self, path: &str, bytes: &[u8], at_us: u64) -> Result<FileBody, String> {
+    fn uploaded(&mut self, path: &str, bytes: &[u8], at_us: u64) -> Result<FileBody, AnonymizeError> {
         if let Some(text) = self.text_file(path, bytes) {
             return Ok(text);
         }
@@ -172,7 +209,8 @@ impl<'a> StandIn<'a> {
             return Ok(FileBody::default());
         };
         let keys: Result<Generated, _> = set.profile(self.wall_ms(at_us), self.owned.as_deref());
-        keys.map(FileBody::Generated).map_err(|problem| format!("{path}: {problem}"))
+        keys.map(FileBody::Generated)
+            .map_err(|problem| AnonymizeError::UnreadableUpload { path: path.into(), problem })
     }
 
     /// Anonymizes an operation. Returns `None` if it refers to a specific message or byte, which a run with
@@ -180,7 +218,7 @@ impl<'a> StandIn<'a> {
     ///
     /// # Errors
     /// A file that it uploads cannot be read.
-    pub fn action(&mut self, op: &Op, at_us: u64) -> Result<Option<Op>, String> {
+    pub fn action(&mut self, op: &Op, at_us: u64) -> Result<Option<Op>, AnonymizeError> {
         let mut op = op.clone();
         let passwords = &mut self.passwords;
         if let Some(conf) = op.written_conf_mut() {

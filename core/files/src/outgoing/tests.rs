@@ -1,6 +1,6 @@
 //! What the archives hold. That real servers start from them is shown in `tests/real_servers.rs`.
 
-use super::{Place, RealServers, real_servers};
+use super::{ExportError, Place, RealServers, real_servers};
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
 use vitrine_core::sim::World;
@@ -112,8 +112,8 @@ fn a_node_that_is_off_has_what_its_files_hold() {
 fn places_that_cannot_be_are_refused_in_a_sentence() {
     let world = world("expect formed within 30s\n");
     let refused = |address: &str, port: &str, password: &str| {
-        let place = Place::typed(address, port, password);
-        place.and_then(|place| real_servers(&world, &place, WALL_US).map(|_| ())).unwrap_err()
+        let place = Place::typed(address, port, password).map_err(ExportError::from);
+        place.and_then(|place| real_servers(&world, &place, WALL_US).map(|_| ())).unwrap_err().to_string()
     };
     assert!(refused("example.org", "7001", "").contains("not an IP address"));
     assert!(refused("127.0.0.1", "70000", "").contains("not a valid port"));

@@ -30,10 +30,10 @@ const NAME_A_WORKLOAD: &str = "name a StatefulSet or a Deployment";
 
 /// Hands the objects to the cluster. The workload that is `needed` must still be simulated.
 pub fn replace_all(cx: &mut Cx, objects: Vec<Value>, needed: Option<&str>) -> Outcome {
-    let refused = |why: String| {
+    let refused = |why: &dyn std::fmt::Display| {
         Stop::Unsupported(Gap::omitted(format!("kubectl: this change is not simulated: {why}")))
     };
-    let manifest = Manifest::of(objects).map_err(refused)?;
+    let manifest = Manifest::of(objects).map_err(|why| refused(&why))?;
     if let Some(name) = needed.filter(|name| manifest.workload(name).is_none()) {
         return Err(unsupported(
             format!("`{name}`, which would run no Redis server,"),
@@ -42,7 +42,7 @@ pub fn replace_all(cx: &mut Cx, objects: Vec<Value>, needed: Option<&str>) -> Ou
     }
     let gaps: Vec<_> =
         manifest.gaps.iter().filter(|it| !cx.api.manifest().gaps.contains(it)).cloned().collect();
-    cx.api.apply(manifest).map_err(refused)?;
+    cx.api.apply(manifest).map_err(|why| refused(&why))?;
     for gap in gaps.iter() {
         cx.streams.warn(format!("Warning: {gap}"));
     }

@@ -68,7 +68,7 @@ pub trait Api {
     ///
     /// # Errors
     /// Why the simulator cannot follow this change.
-    fn apply(&mut self, manifest: Manifest) -> Result<(), String>;
+    fn apply(&mut self, manifest: Manifest) -> Result<(), ApplyError>;
     /// Begins to delete a pod. `grace_us` replaces its grace period.
     fn delete_pod(&mut self, pod: &str, grace_us: Option<u64>);
     /// Deletes a pod unless a disruption budget forbids it.
@@ -82,6 +82,20 @@ pub trait Api {
     fn delete_claim(&mut self, claim: &str);
     /// Keeps new pods away from a machine, or allows them again.
     fn cordon(&mut self, machine: &str, is_cordoned: bool);
+}
+
+/// Why a running simulation cannot follow a change of its objects.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ApplyError {
+    /// The change would replace the servers of a workload.
+    #[error(
+        "A running simulation cannot change which containers of `{workload}` run a server or a Sentinel. \
+         Open the changed manifest."
+    )]
+    ChangedServers {
+        /// The workload's name.
+        workload: String,
+    },
 }
 
 /// Why the API server does not evict a pod.

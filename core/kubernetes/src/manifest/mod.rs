@@ -3,6 +3,7 @@
 //!
 //! Workloads without a server are left out, except Jobs that call redis-cli. All objects are in one namespace.
 
+mod error;
 pub mod fields;
 mod gaps;
 mod limit_range;
@@ -18,12 +19,13 @@ mod tests;
 mod variables;
 mod yaml;
 
+pub use error::ManifestError;
 pub use gaps::Site;
 pub use selector::{Requirement, Selector};
 pub use serde_json::Value;
 pub use template::{Container, Handler, Mount, Probe, Role, Source, Template, Volume, suffix_of};
 pub use variables::{MISSING_SECRET, data_of, expand};
-pub use yaml::{MANIFEST_LEN_MAX, YAML_VALUES_MAX, read_objects, read_yaml, write_objects};
+pub use yaml::{MANIFEST_LEN_MAX, YAML_VALUES_MAX, YamlError, read_objects, read_yaml, write_objects};
 
 use crate::{SECOND_US, classes};
 use std::collections::BTreeMap;
@@ -208,7 +210,7 @@ impl Service {
 }
 
 impl Workload {
-    fn of(object: &Value) -> Result<Option<Workload>, String> {
+    fn of(object: &Value) -> Result<Option<Workload>, ManifestError> {
         let spec = &object["spec"];
         let (own_kind, template) = match kind(object) {
             "StatefulSet" => (Kind::StatefulSet, &spec["template"]),
@@ -222,8 +224,9 @@ impl Workload {
 
         let replicas = match &spec["replicas"] {
             Value::Null => 1,
-            given => number(given).ok_or_else(|| {
-                format!("`replicas` of the {} `{}` must be a whole number", kind(object), name(object))
+            given => number(given).ok_or_else(|| ManifestError::InvalidReplicas {
+                kind: kind(object).into(),
+                name: name(object).into(),
             })?,
         };
 
@@ -265,16 +268,16 @@ impl Manifest {
     /// Reads YAML or JSON.
     ///
     /// # Errors
-    /// What is wrong, without a capital letter or a full stop.
-    pub fn parse(text: &str) -> Result<Manifest, String> {
+    /// The text is invalid, or [`Manifest::of`] rejects its objects.
+    pub fn parse(text: &str) -> Result<Manifest, ManifestError> {
         Manifest::of(read_objects(text)?)
     }
 
     /// Interprets objects. Of two with the same kind, namespace and name, the later one counts.
     ///
     /// # Errors
-    /// What is wrong, without a capital letter or a full stop.
-    pub fn of(objects: Vec<Value>) -> Result<Manifest, String> {
+    /// A workload is invalid, or exceeds a limit of the simulator.
+    pub fn of(objects: Vec<Value>) -> Result<Manifest, ManifestError> {
         let key = |it: &Value| (kind(it).to_owned(), text(&it["metadata"]["namespace"]), name(it).to_owned());
         let mut keys = OrdSet::new();
         let mut objects: Vec<Value> = objects.into_iter().rev().filter(|it| keys.insert(key(it))).collect();
@@ -327,7 +330,7 @@ impl Manifest {
             }
         }
         if manifest.workloads.iter().map(|it| u64::from(it.replicas)).sum::<u64>() > PODS_MAX.into() {
-            return Err(format!("a simulation can have at most {PODS_MAX} pods; reduce `replicas`"));
+            return Err(ManifestError::TooManyPods);
         }
 
         manifest.note_shared_gaps(&objects);
@@ -346,12 +349,12 @@ impl Manifest {
         before_svc.into_iter().find(|word| is_name(word)).map(str::to_owned)
     }
 
-    fn add_workload(&mut self, object: &Value, objects: &[Value]) -> Result<(), String> {
+    fn add_workload(&mut self, object: &Value, objects: &[Value]) -> Result<(), ManifestError> {
         let Some(mut workload) = Workload::of(object)? else { return Ok(()) };
         let what = format!("{} `{}`", kind(object), workload.name);
         let mut template = Template::clone(&workload.template);
         if template.containers.len() + template.init_containers.len() > CONTAINERS_MAX {
-            return Err(format!("the {what} has more than {CONTAINERS_MAX} containers; remove some"));
+            return Err(ManifestError::TooManyContainers { kind: kind(object).into(), name: workload.name });
         }
 
         for container in &mut template.containers {
@@ -373,7 +376,7 @@ impl Manifest {
         workload.template = Rc::new(template);
 
         if !is_name(&workload.name) || self.workload(&workload.name).is_some() {
-            return Err(format!("the {what} needs a name of its own, in lowercase letters, digits and `-`"));
+            return Err(ManifestError::UnusableName { kind: kind(object).into(), name: workload.name });
         }
         let namespace = text(&object["metadata"]["namespace"]);
         if self.namespace.is_empty() {

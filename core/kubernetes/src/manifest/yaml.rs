@@ -8,16 +8,32 @@ pub const MANIFEST_LEN_MAX: usize = 4 << 20;
 /// How many values a YAML text may have with its aliases expanded.
 pub const YAML_VALUES_MAX: usize = 500_000;
 
+/// Why a text cannot be read. The message has no capital letter or full stop.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum YamlError {
+    /// It is longer than [`MANIFEST_LEN_MAX`].
+    #[error(
+        "a manifest can have at most {} MiB; keep only the objects that belong to Redis",
+        MANIFEST_LEN_MAX >> 20
+    )]
+    TooLong,
+    /// The YAML parser rejects it.
+    #[error("{}{reason}", line.map(|line| format!("line {line}: ")).unwrap_or_default())]
+    Syntax {
+        /// The line, if the parser names one.
+        line: Option<u64>,
+        /// The parser's message.
+        reason: String,
+    },
+}
+
 /// Reads the objects in YAML documents or in JSON. A list such as `kubectl get -o yaml` prints is replaced by its items.
 ///
 /// # Errors
 /// The line, and what is wrong there.
-pub fn read_objects(text: &str) -> Result<Vec<Value>, String> {
+pub fn read_objects(text: &str) -> Result<Vec<Value>, YamlError> {
     if text.len() > MANIFEST_LEN_MAX {
-        let limit = MANIFEST_LEN_MAX >> 20;
-        return Err(format!(
-            "a manifest can have at most {limit} MiB; keep only the objects that belong to Redis"
-        ));
+        return Err(YamlError::TooLong);
     }
     let text = text.trim_start_matches('\u{feff}');
     let as_json = serde_json::Deserializer::from_str(text).into_iter().collect::<Result<Vec<Value>, _>>();
@@ -46,11 +62,12 @@ fn yaml_options() -> serde_saphyr::Options {
 ///
 /// # Errors
 /// The line, and what is wrong there.
-pub fn read_yaml(text: &str) -> Result<Vec<Value>, String> {
+pub fn read_yaml(text: &str) -> Result<Vec<Value>, YamlError> {
     serde_saphyr::from_str_multiple_with_options(text, yaml_options()).map_err(|error| {
-        let place = error.location().map_or(String::new(), |at| format!("line {}: ", at.line()));
-        let why = error.without_snippet().to_string();
-        format!("{place}{}", why.lines().next().unwrap_or_default().trim_end_matches('.'))
+        let line = error.location().map(|at| at.line());
+        let message = error.without_snippet().to_string();
+        let reason = message.lines().next().unwrap_or_default().trim_end_matches('.').to_owned();
+        YamlError::Syntax { line, reason }
     })
 }
 

@@ -5,7 +5,7 @@
 //! audit's result for one failure of one target, and a *slot* is a kind of target with a kind of failure.
 
 use vitrine_audit::compare::{Slot, is_longer, loses_more, slot};
-use vitrine_audit::retest::PartialAudit;
+use vitrine_audit::retest::{PartialAudit, RetestError};
 use vitrine_collections::OrdSet;
 use vitrine_core::config;
 use vitrine_core::sim::World;
@@ -44,7 +44,7 @@ fn worst(report: &Report, wanted: Slot) -> Option<Worst> {
 }
 
 /// Returns a sentence for the outage and for the loss, if it has grown. `after` is the audit of `end`.
-pub async fn grown(start: &World, end: &World, after: &Report) -> Result<Vec<String>, String> {
+pub async fn grown(start: &World, end: &World, after: &Report) -> Result<Vec<String>, RetestError> {
     // With the same settings, the figures differ only by chance.
     if governing_settings(start) == governing_settings(end) {
         return Ok(Vec::new());

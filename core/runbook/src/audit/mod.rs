@@ -20,7 +20,7 @@ use crate::snapshots::{History, Snapshot};
 use std::rc::Rc;
 use vitrine_audit::cause::Cause;
 use vitrine_audit::compare::Slot;
-use vitrine_audit::retest::PartialAudit;
+use vitrine_audit::retest::{PartialAudit, RetestError};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
 use vitrine_data::audit::{Failure, Finding, Report, TargetKind};
@@ -41,9 +41,9 @@ pub async fn review(history: Box<History>, control: Rc<Control>) -> Conclusion {
         let mut conclusion = compare_flaws(&history.snapshots, &after, &control).await?;
         let notes = figures::grown(&history.snapshots[0].world, &history.end, &after.report()).await?;
         notes.into_iter().for_each(|text| conclusion.add_note(text));
-        Ok::<_, String>(conclusion)
+        Ok::<_, RetestError>(conclusion)
     };
-    compared.await.unwrap_or_else(|why| Conclusion::incomplete(&why))
+    compared.await.unwrap_or_else(|why| Conclusion::incomplete(&why.to_string()))
 }
 
 fn show_progress(control: &Control, phase: AuditPhase, done: usize, total: usize) {
@@ -53,7 +53,11 @@ fn show_progress(control: &Control, phase: AuditPhase, done: usize, total: usize
 
 /// Runs each case once. For the world before the runbook, `after` is the report of the later audit, and only
 /// the cases that show a flaw there are run.
-async fn audit(world: &World, after: Option<&Report>, control: &Control) -> Result<PartialAudit, String> {
+async fn audit(
+    world: &World,
+    after: Option<&Report>,
+    control: &Control,
+) -> Result<PartialAudit, RetestError> {
     let phase = if after.is_some() { AuditPhase::Before } else { AuditPhase::After };
     show_progress(control, phase, 0, 1);
     let mut partial = PartialAudit::of(world, Default::default()).await?;
@@ -76,7 +80,7 @@ async fn first_working(
     snapshots: &[Snapshot],
     after: &PartialAudit,
     control: &Control,
-) -> Result<Option<(usize, PartialAudit)>, String> {
+) -> Result<Option<(usize, PartialAudit)>, RetestError> {
     for (at, snapshot) in snapshots.iter().enumerate() {
         let partial = audit(&snapshot.world, Some(&after.report()), control).await?;
         if !has_flaw(&partial.report(), Cause::WritesFail.id()) || after.grid.plan.obstacle.is_some() {
@@ -91,7 +95,7 @@ async fn compare_flaws(
     snapshots: &[Snapshot],
     after: &PartialAudit,
     control: &Control,
-) -> Result<Conclusion, String> {
+) -> Result<Conclusion, RetestError> {
     let mut conclusion = Conclusion::default();
     let report = after.report();
     conclusion.add_gap(after.grid.plan.obstacle.as_deref(), &report);
@@ -142,7 +146,7 @@ async fn confirmed(before: &mut PartialAudit, after: &PartialAudit) -> Vec<Findi
 struct LineSearch<'a> {
     snapshots: &'a [Snapshot],
     /// By the index of the snapshot.
-    partials: OrdMap<usize, Result<PartialAudit, String>>,
+    partials: OrdMap<usize, Result<PartialAudit, RetestError>>,
 }
 
 impl LineSearch<'_> {

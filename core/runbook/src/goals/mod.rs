@@ -21,6 +21,7 @@ mod rotate;
 pub mod slow;
 mod version;
 
+use crate::error::CheckError;
 use crate::rehearsal::Rehearsal;
 use outcome::{Outcome, conclude, is_conclusive, report};
 use vitrine_core::sim::World;
@@ -28,13 +29,13 @@ use vitrine_data::Level;
 use vitrine_data::runbook::{CheckedGoal, Goal, GoalKind, Topic};
 
 /// Rejects a goal whose argument cannot apply. The target of a copy may be a node that the runbook adds.
-pub fn validate(goal: &Goal, world: &World) -> Result<(), String> {
+pub fn validate(goal: &Goal, world: &World) -> Result<(), CheckError> {
     match (goal.kind, &goal.argument) {
         (GoalKind::Version, Some(text)) if version::Wanted::parse(text).is_none() => {
-            Err("The goal's version is invalid. Write one such as 7.2, 7.2.4 or valkey-9.".into())
+            Err(CheckError::InvalidGoalVersion)
         }
         (GoalKind::Backup | GoalKind::Restore, Some(name)) if world.node_index(name).is_none() => {
-            Err("The setup has no node with the name in the goal.".into())
+            Err(CheckError::UnknownGoalNode)
         }
         _ => Ok(()),
     }

@@ -7,6 +7,7 @@ mod mentions;
 mod sections;
 mod text;
 
+use crate::error::CheckError;
 use crate::inputs::{ScriptInputs, replace_placeholders};
 use crate::script::dialect::DIALECT;
 use crate::script::reason::Skipped;
@@ -14,7 +15,6 @@ use crate::script::skipped::Outline;
 use crate::script::source::SourceLine;
 use crate::words::ranges;
 use vitrine_collections::OrdSet;
-use vitrine_data::numbers::thousands;
 use vitrine_data::runbook::{Inputs, Need, Section, TEXT_LEN_MAX};
 use vitrine_shell::parse;
 use vitrine_shell::syntax::List;
@@ -43,18 +43,12 @@ pub struct Runbook {
 ///
 /// # Errors
 /// The text is too long, has no command, or lacks a section that is selected.
-pub fn read(text: &str, inputs: &Inputs) -> Result<Runbook, String> {
+pub fn read(text: &str, inputs: &Inputs) -> Result<Runbook, CheckError> {
     if text.len() > TEXT_LEN_MAX || text.lines().count() > LINES_MAX {
-        return Err(format!(
-            "A runbook can have at most {} lines and {} KiB. Check it in parts.",
-            thousands(LINES_MAX as u64),
-            TEXT_LEN_MAX >> 10
-        ));
+        return Err(CheckError::TooLong { lines_max: LINES_MAX });
     }
     if let Some(kind) = other_language(text) {
-        return Err(format!(
-            "This is {kind}, and the check runs only shell commands. Write its Redis steps as a shell script, and check that."
-        ));
+        return Err(CheckError::OtherLanguage { kind });
     }
 
     // A transcript may lack the space after a prompt. In a script, `$kubectl` is a variable.
@@ -74,9 +68,7 @@ pub fn read(text: &str, inputs: &Inputs) -> Result<Runbook, String> {
     let code: Vec<&str> = source.iter().map(|line| line.code.as_str()).collect();
     let (statements, starts) = parse(&code.join("\n"), DIALECT, None);
     if statements.is_empty() {
-        return Err("There is no command in this text. Write lines such as `redis-cli -h 10.0.0.1 -p 7001 CLUSTER INFO`; \
-                    in Markdown, put them into a code block."
-            .into());
+        return Err(CheckError::NoCommand);
     }
 
     let script_inputs = ScriptInputs::of(&statements, &source);

@@ -3,9 +3,10 @@
 //! A section's name is the path of its headings, such as `Upgrade > Replicas`. Any ending of that path
 //! selects it.
 
+use crate::error::CheckError;
 use crate::script::reason::Skipped;
 use crate::script::source::SourceLine;
-use crate::words::{clipped, names};
+use crate::words::clipped;
 use vitrine_data::runbook::Section;
 
 /// Separates the titles in the name of a section.
@@ -37,7 +38,7 @@ pub fn select(
     wanted: &[String],
     source: &mut [SourceLine],
     unread: &mut Vec<Skipped>,
-) -> Result<Vec<Section>, String> {
+) -> Result<Vec<Section>, CheckError> {
     let mut open = Vec::<usize>::new();
     // For each heading: its ancestors and itself.
     let paths = headings.iter().enumerate().map(|(at, heading)| {
@@ -72,13 +73,8 @@ pub fn select(
         let fitting: Vec<usize> =
             listed.iter().copied().filter(|&at| full_names[at].ends_with(&ending)).collect();
         if fitting.is_empty() {
-            let titles: Vec<String> = listed.iter().map(|&at| format!("“{}”", headings[at].title)).collect();
-            let known =
-                if titles.is_empty() { "Select none".into() } else { format!("It has {}", names(&titles)) };
-            return Err(format!(
-                "The runbook has no section “{}” with commands. {known}.",
-                clipped(title, 1)
-            ));
+            let known = listed.iter().map(|&at| headings[at].title.clone()).collect();
+            return Err(CheckError::UnknownSection { title: title.clone(), known });
         }
         for at in fitting {
             is_chosen[at] = true;

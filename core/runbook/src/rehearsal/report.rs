@@ -118,10 +118,10 @@ impl Rehearsal {
         let mut scenario = match (!hides_secrets && Secrets::of(&self.world).is_empty())
             .then(|| Scenario::of(&self.world))
         {
-            None => vitrine_files::redact::without_secrets(&self.world)?,
+            None => vitrine_files::redact::without_secrets(&self.world).map_err(|why| why.to_string())?,
             Some(Ok(scenario)) => scenario,
             Some(Err(_)) => {
-                let scenario = StandIn::new(&self.world).scenario()?;
+                let scenario = StandIn::new(&self.world).scenario().map_err(|why| why.to_string())?;
                 remarks.push(GENERATED_DATA_REMARK.into());
                 scenario
             }

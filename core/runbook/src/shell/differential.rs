@@ -39,7 +39,8 @@ fn world() -> World {
 /// Runs a one-liner in the runbook's shell. An error is the reason for refusing it.
 fn ours(world: &World, case: &str) -> Result<Outcome, String> {
     let inputs: Rc<vitrine_data::runbook::Inputs> = Rc::new(Pace::Script.into());
-    let runbook: Rc<Runbook> = Rc::new(read(&format!("#!/bin/bash\n{case}\n"), &inputs)?);
+    let runbook: Rc<Runbook> =
+        Rc::new(read(&format!("#!/bin/bash\n{case}\n"), &inputs).map_err(|why| why.to_string())?);
     let rehearsal = Rehearsal::new(world, runbook.clone(), Default::default(), Rc::default());
     let mut shell = Shell::new(rehearsal, runbook.clone(), inputs);
     for (name, text) in SAMPLES {

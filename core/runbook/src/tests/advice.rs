@@ -177,7 +177,7 @@ fn following_the_advice_on_a_rejected_runbook_passes() {
         ("Select none", (ping, section), (ping, none())),
         ("Use shorter values", (&long, value(1000)), (&long, value(1))),
     ] {
-        let refusal = Check::new(&world, before.0, before.1).err().unwrap();
+        let refusal = Check::new(&world, before.0, before.1).err().unwrap().to_string();
         assert!(refusal.contains(advice), "{refusal}");
         assert!(finish(Check::new(&world, after.0, after.1).unwrap()).ok, "{advice}");
     }

@@ -79,7 +79,9 @@ fn a_shebang_removes_the_pauses_unless_a_pace_is_given() {
 
 #[test]
 fn python_and_ansible_are_refused() {
-    let refusal = |text| Check::new(&world(ONE), text, Inputs::default()).err().unwrap_or_default();
+    let refusal = |text| {
+        Check::new(&world(ONE), text, Inputs::default()).err().map(|why| why.to_string()).unwrap_or_default()
+    };
     for text in ["#!/usr/bin/env python3\nprint(1)", "# Backup\nimport redis", "from redis import Redis"] {
         assert!(refusal(text).contains("a Python program"), "{text}");
     }

@@ -117,7 +117,7 @@ fn a_section_runs_with_its_subsections_and_parent_text() {
         assert_eq!(ran, [(1, true), (5, true), (6, true), (12, false), (14, false)]);
     }
     let inputs = Inputs { sections: strings(&["Notes"]), ..Inputs::default() };
-    assert!(Check::new(&world(ONE), text, inputs).err().unwrap().contains("“Write”"));
+    assert!(Check::new(&world(ONE), text, inputs).err().unwrap().to_string().contains("“Write”"));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 /// From the bottom to the top.
-const MODULES: &str = "words findings programs snapshots verdict script inputs read secrets \
+const MODULES: &str = "words error findings programs snapshots verdict script inputs read secrets \
     dataset journal plan coverage declarations containers stand_ins variation observed \
     rehearsal judge workspace shell tools goals audit runs example";
 

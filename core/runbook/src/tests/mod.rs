@@ -211,7 +211,8 @@ fn every_limit_has_an_error_message() {
     ] {
         assert_finding(&check_script(ONE, text), 1, Topic::Unchecked, words);
     }
-    let refused = |text: &str| Check::new(&world(ONE), text, without_audit(Pace::Script)).err().unwrap();
+    let refused =
+        |text: &str| Check::new(&world(ONE), text, without_audit(Pace::Script)).err().unwrap().to_string();
     assert!(refused(&"echo\n".repeat(LINES_MAX + 1)).contains("in parts"));
     assert!(refused("# Title\n\nOnly words here.\n").contains("no command"));
 }

@@ -28,7 +28,6 @@ const SCAN_COUNT: &str = "1000";
 
 /// Parses the command line of redis-cli.
 fn invocation_of(args: &[String]) -> Result<Invocation, String> {
-    args.iter().try_for_each(|arg| placeholder_in(arg))?;
     if args.iter().any(|arg| payloads::is_payload(arg)) {
         return Err(
             "A shell drops the zero bytes of a `DUMP` payload in an argument. Pipe it to `redis-cli -x`."
@@ -66,6 +65,7 @@ impl Shell {
     pub(super) async fn redis_cli(&mut self, program: &str, args: &[String]) -> Run {
         let args = &mut args.to_vec();
         let rdb_path = take_rdb_option(args);
+        args.iter().try_for_each(|arg| placeholder_in(arg))?;
         let mut invocation = invocation_of(args)?;
 
         // Refuse what this client's version or product would refuse.

@@ -8,8 +8,9 @@ use vitrine_protocol::questions::share::{Archive, Carried, RealServers, TraceLin
 
 impl Answerable for RealServers {
     fn answer(self, engine: &Engine) -> Result<Archive, String> {
-        let place = Place::typed(&self.address, &self.first_port, &self.password)?;
-        let saved = real_servers(engine.world(), &place, self.wall_us)?;
+        let place =
+            Place::typed(&self.address, &self.first_port, &self.password).map_err(|why| why.to_string())?;
+        let saved = real_servers(engine.world(), &place, self.wall_us).map_err(|why| why.to_string())?;
         Ok(Archive { zip: saved.zip.into(), versions: saved.versions.to_string(), remarks: saved.remarks })
     }
 }

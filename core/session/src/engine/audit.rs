@@ -81,7 +81,7 @@ impl Job {
             self.assumed.gaps = player.world().gaps();
             match Audit::new(player.world(), self.options.clone()) {
                 Ok(audit) => self.stage = Stage::Running(Box::new(audit)),
-                Err(why) => return Some(Err(why)),
+                Err(why) => return Some(Err(why.to_string())),
             }
         }
         let Stage::Running(audit) = &mut self.stage else { return None };
@@ -137,8 +137,9 @@ impl Engine {
                 self.start_waiting_audits();
             }
             AuditRequest::Link { id } => {
-                let link =
-                    vitrine_files::redact::without_secrets(self.world()).and_then(|run| begin::link_to(&run));
+                let link = vitrine_files::redact::without_secrets(self.world())
+                    .map_err(|why| why.to_string())
+                    .and_then(|run| begin::link_to(&run));
                 self.answer(id, link.map(Answer::Text));
             }
             AuditRequest::Stop => self.stop_audit(),
@@ -181,7 +182,7 @@ impl Engine {
                 match Audit::new(self.world(), job.options.clone()) {
                     Ok(audit) => job.stage = Stage::Running(Box::new(audit)),
                     Err(why) => {
-                        self.answer(job.id, Err(why));
+                        self.answer(job.id, Err(why.to_string()));
                         continue;
                     }
                 }

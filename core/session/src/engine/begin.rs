@@ -395,8 +395,11 @@ impl Engine {
     pub(super) fn share_in(&self, format: Format, link: bool, generated: bool) -> Result<String, String> {
         // The secrets of a manifest never leave the page.
         let generated = generated || !Secrets::of(self.world()).is_empty();
-        let scenario =
-            if generated { StandIn::new(self.world()).scenario() } else { Scenario::of(self.world()) }?;
+        let scenario = if generated {
+            StandIn::new(self.world()).scenario().map_err(|why| why.to_string())
+        } else {
+            Scenario::of(self.world())
+        }?;
         let scenario = Scenario { format, ..scenario };
         if link {
             return link_to(&scenario);

@@ -198,7 +198,7 @@ impl Engine {
                     lesson: None,
                 })
             }
-            Err(why) => self.answer(id, Err(why)),
+            Err(why) => self.answer(id, Err(why.to_string())),
         }
     }
 

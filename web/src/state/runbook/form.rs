@@ -113,7 +113,9 @@ impl Form {
         for (need, _, typed) in self.fields() {
             let value = if typed == "\"\"" { String::new() } else { typed.to_owned() };
             match need.kind {
-                NeedKind::Arguments => inputs.arguments = Some(split_arguments(typed)?),
+                NeedKind::Arguments => {
+                    inputs.arguments = Some(split_arguments(typed).map_err(|why| why.to_string())?)
+                }
                 NeedKind::Answer => {
                     inputs.answers.push(value);
                     answered = if typed.is_empty() { answered } else { inputs.answers.len() };

@@ -42,7 +42,8 @@ fn world_with(world: &World, layout: &Layout, manifest: &str) -> Step<World> {
 
 /// Returns the objects of a world's manifest without and with these edits. Added objects come last.
 pub fn edited(world: &World, edits: &[Edit]) -> Step<(Vec<Value>, Vec<Value>)> {
-    let objects = read_objects(&world.manifest_text().ok_or(INEXPRESSIBLE)?)?;
+    let objects =
+        read_objects(&world.manifest_text().ok_or(INEXPRESSIBLE)?).map_err(|why| why.to_string())?;
     let mut draft = Draft { world, layout: Layout::of(world), objects: objects.clone() };
     draft.scale(edits).ok_or(INEXPRESSIBLE)?;
     edits.iter().try_for_each(|edit| draft.apply(edit)).ok_or(INEXPRESSIBLE)?;

@@ -42,7 +42,7 @@ impl Sources {
         if texts.is_empty() {
             return None;
         }
-        let mut world = (self.import)(&texts).ok()?.unobserved();
+        let mut world = (self.import)(&texts)?.unobserved();
         world.check(None);
         Some(Patched { texts, world })
     }

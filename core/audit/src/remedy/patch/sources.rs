@@ -8,8 +8,9 @@ use vitrine_data::numbers::names;
 /// The texts of files, by their paths from the working directory.
 pub type Texts = OrdMap<String, String>;
 
-/// Starts the setup again, with these texts in place of their files.
-pub type Import = Arc<dyn Fn(&Texts) -> Result<World, String> + Send + Sync>;
+/// Starts the setup again, with these texts in place of their files. Returns `None` if they no longer describe
+/// the same setup, or if it does not start.
+pub type Import = Arc<dyn Fn(&Texts) -> Option<World> + Send + Sync>;
 
 /// Where a node is defined.
 #[derive(Clone, Default)]

@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, IsTerminal, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::UNIX_EPOCH;
-use vitrine_cli::{Entry, Host, ReadAt, STREAM_LEN_MAX};
+use vitrine_cli::{Entry, Host, HostError, ReadAt, STREAM_LEN_MAX};
 
 pub struct Computer;
 
@@ -28,12 +28,12 @@ impl ReadAt for DiskFile {
     }
 }
 
-/// Returns an error in a few words, the same on every system for the common ones.
-pub fn describe(error: &io::Error) -> String {
+/// Classifies an error of the file system.
+pub fn host_error(error: &io::Error) -> HostError {
     match error.kind() {
-        ErrorKind::NotFound => "no such file or directory".into(),
-        ErrorKind::PermissionDenied => "permission denied".into(),
-        _ => error.to_string(),
+        ErrorKind::NotFound => HostError::NotFound,
+        ErrorKind::PermissionDenied => HostError::PermissionDenied,
+        _ => HostError::System { reason: error.to_string() },
     }
 }
 
@@ -90,12 +90,12 @@ fn read_stream(path: &str) -> io::Result<Vec<u8>> {
 }
 
 impl Host for Computer {
-    fn open(&self, path: &str) -> Result<Entry, String> {
-        open(&resolve(path)).map_err(|error| describe(&error))
+    fn open(&self, path: &str) -> Result<Entry, HostError> {
+        open(&resolve(path)).map_err(|error| host_error(&error))
     }
 
-    fn read_stream(&self, path: &str) -> Result<Vec<u8>, String> {
-        read_stream(path).map_err(|error| describe(&error))
+    fn read_stream(&self, path: &str) -> Result<Vec<u8>, HostError> {
+        read_stream(path).map_err(|error| host_error(&error))
     }
 
     fn is_link(&self, path: &str) -> bool {

@@ -9,7 +9,7 @@ use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
-use vitrine_cli::{EXIT_INCOMPLETE, Live, Output, Request, printable};
+use vitrine_cli::{EXIT_INCOMPLETE, Live, Output, Request, UsageError, printable};
 
 fn main() -> ExitCode {
     let words: Vec<OsString> = std::env::args_os().skip(1).collect();
@@ -26,11 +26,11 @@ fn execute(words: Vec<OsString>) -> Result<Output, Output> {
         return Err(output);
     }
 
-    let usage = |why: String| Output::usage_error(&why);
+    let usage = |why: UsageError| Output::usage_error(&why.to_string());
     let Some(mut live) = Live::new(&arguments, &|name| std::env::var(name).ok()).map_err(usage)? else {
         return Ok(parallel::run(Request::new(arguments).map_err(usage)?, &computer::Computer));
     };
-    network::collect(&mut live.collector).map_err(usage)?;
+    network::collect(&mut live.collector).map_err(|why| Output::usage_error(&why))?;
     let (request, host) = live.finish(&computer::Computer)?;
     Ok(parallel::run(request, &host))
 }
@@ -52,7 +52,7 @@ fn deliver(Output { exit_code, stdout, mut stderr, files }: Output) -> ExitCode 
         printed.err().filter(|it| it.kind() != io::ErrorKind::BrokenPipe).map(|it| ("the report", it)),
     );
     for (path, error) in &errors {
-        stderr += &printable(&format!("vitrine: Cannot write {path}: {}.\n", computer::describe(error)));
+        stderr += &printable(&format!("vitrine: Cannot write {path}: {}.\n", computer::host_error(error)));
     }
     let _ = io::stderr().write_all(stderr.as_bytes());
     ExitCode::from(if errors.is_empty() { exit_code } else { EXIT_INCOMPLETE })

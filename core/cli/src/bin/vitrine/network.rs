@@ -14,9 +14,7 @@ use std::net::{TcpStream, ToSocketAddrs};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 use vitrine_core::resp::Value;
-use vitrine_files::incoming::collect::{
-    CALL_MS_MAX, Call, Collector, NOT_REDIS, REPLY_LEN_MAX, TOO_LONG, Tls,
-};
+use vitrine_files::incoming::collect::{CALL_MS_MAX, Call, CallError, Collector, REPLY_LEN_MAX, Tls};
 
 const TIMEOUT: Duration = Duration::from_millis(CALL_MS_MAX as u64);
 
@@ -32,21 +30,23 @@ pub fn collect(collector: &mut Collector) -> Result<(), String> {
         let (sender, receiver) = mpsc::channel();
         // A socket's timeouts limit neither a DNS lookup nor a reply that trickles in.
         std::thread::spawn(move || _ = sender.send(execute_call(&call, tls)));
-        let result = receiver.recv_timeout(TIMEOUT).unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()));
-        collector.receive(result.map_err(|error| describe(&error)));
+        let result = receiver.recv_timeout(TIMEOUT).unwrap_or(Err(CallError::TimedOut));
+        collector.receive(result);
     }
     Ok(())
 }
 
-fn describe(error: &io::Error) -> String {
+fn call_error(error: io::Error) -> CallError {
     match error.kind() {
-        ErrorKind::ConnectionRefused => "connection refused".into(),
-        ErrorKind::TimedOut | ErrorKind::WouldBlock => "timed out".into(),
-        ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe => {
-            "the server closed the connection (check TLS and protected mode)".into()
-        }
-        _ => error.to_string(),
+        ErrorKind::ConnectionRefused => CallError::Refused,
+        ErrorKind::TimedOut | ErrorKind::WouldBlock => CallError::TimedOut,
+        ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset | ErrorKind::BrokenPipe => CallError::Closed,
+        _ => library_error(error),
     }
+}
+
+fn library_error(error: impl Error) -> CallError {
+    CallError::Network { reason: error.to_string() }
 }
 
 /// Builds the TLS configuration. Errors name the environment variable and not its value, which may be a
@@ -82,41 +82,41 @@ fn connect(call: &Call) -> io::Result<TcpStream> {
 }
 
 /// Sends a call's commands as one pipeline, and reads their replies. `tls` includes the server's name.
-fn execute_call(call: &Call, tls: Option<(Arc<ClientConfig>, String)>) -> io::Result<Vec<Value>> {
-    let mut socket = connect(call)?;
-    socket.set_read_timeout(Some(TIMEOUT))?;
-    socket.set_write_timeout(Some(TIMEOUT))?;
+fn execute_call(call: &Call, tls: Option<(Arc<ClientConfig>, String)>) -> Result<Vec<Value>, CallError> {
+    let mut socket = connect(call).map_err(call_error)?;
+    socket.set_read_timeout(Some(TIMEOUT)).map_err(call_error)?;
+    socket.set_write_timeout(Some(TIMEOUT)).map_err(call_error)?;
     let mut pipeline = redis::pipe();
     call.commands.iter().for_each(|words| _ = pipeline.cmd(&words[0]).arg(&words[1..]));
     let request = pipeline.get_packed_pipeline();
     let Some((config, name)) = tls else {
-        socket.write_all(&request)?;
+        socket.write_all(&request).map_err(call_error)?;
         return read_replies(&mut socket, call.commands.len());
     };
-    let name = ServerName::try_from(name).map_err(io::Error::other)?;
-    let mut stream = StreamOwned::new(ClientConnection::new(config, name).map_err(io::Error::other)?, socket);
-    stream.write_all(&request)?;
+    let name = ServerName::try_from(name).map_err(library_error)?;
+    let mut stream = StreamOwned::new(ClientConnection::new(config, name).map_err(library_error)?, socket);
+    stream.write_all(&request).map_err(call_error)?;
     let replies = read_replies(&mut stream, call.commands.len());
     stream.conn.send_close_notify();
     let _ = stream.flush();
     replies
 }
 
-fn read_replies(stream: &mut dyn Read, count: usize) -> io::Result<Vec<Value>> {
+fn read_replies(stream: &mut dyn Read, count: usize) -> Result<Vec<Value>, CallError> {
     let mut parser = redis::Parser::new();
     let mut stream = stream.take(REPLY_LEN_MAX as u64);
     let replies: Result<_, _> = (0..count).map(|_| parser.parse_value(&mut stream).map(convert)).collect();
     replies.map_err(|error| {
         if stream.limit() == 0 {
-            io::Error::other(TOO_LONG)
+            CallError::TooLong
         } else if error.is_timeout() {
-            ErrorKind::TimedOut.into()
+            CallError::TimedOut
         } else if error.is_connection_dropped() {
-            ErrorKind::UnexpectedEof.into()
+            CallError::Closed
         } else if error.is_io_error() {
-            io::Error::other(error)
+            library_error(error)
         } else {
-            io::Error::other(NOT_REDIS)
+            CallError::NotRedis
         }
     })
 }

@@ -155,7 +155,7 @@ impl Api for Mock {
     fn log(&self, _: &str, container: &str, previous: bool) -> Vec<(u64, String)> {
         (1..4).map(|second| (second * SECOND_US, format!("{container} {previous} {second}"))).collect()
     }
-    fn apply(&mut self, manifest: Manifest) -> Result<(), String> {
+    fn apply(&mut self, manifest: Manifest) -> Result<(), crate::kubectl::ApplyError> {
         self.manifest = manifest;
         Ok(())
     }

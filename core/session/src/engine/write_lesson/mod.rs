@@ -50,8 +50,10 @@ impl Engine {
     pub(super) fn write_lesson(&self, generated: bool) -> Result<String, String> {
         let world = self.world();
         let mut stand_in = (generated || !Secrets::of(world).is_empty()).then(|| StandIn::new(world));
-        let mut lesson_setup =
-            stand_in.as_mut().map_or_else(|| Scenario::beginning_of(world), StandIn::beginning)?;
+        let mut lesson_setup = stand_in.as_mut().map_or_else(
+            || Scenario::beginning_of(world),
+            |it| it.beginning().map_err(|why| why.to_string()),
+        )?;
         let mut moments = self.moments(stand_in)?;
 
         if let Some(first) = moments.first_mut() {
@@ -136,7 +138,10 @@ impl Engine {
 
         let mut moments: Vec<Moment> = Vec::new();
         for RecordedOp { at_us, op, .. } in self.world().op_log().iter() {
-            let action = stand_in.as_mut().map_or(Ok(Some(op.clone())), |it| it.action(op, *at_us))?;
+            let action = stand_in
+                .as_mut()
+                .map_or(Ok(Some(op.clone())), |it| it.action(op, *at_us))
+                .map_err(|why| why.to_string())?;
             let Some(line) = action.as_ref().and_then(line) else { continue };
             let tool = action.as_ref().and_then(joining::tool_terminal);
             // `redis-cli --cluster` depends on the preceding commands, however soon it follows them.

@@ -10,7 +10,7 @@ use crate::sim::model::ids::NodeId;
 use crate::sim::processes::faults::partition::groups;
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
-use vitrine_kubernetes::kubectl::{Api, EvictionError};
+use vitrine_kubernetes::kubectl::{Api, ApplyError, EvictionError};
 use vitrine_kubernetes::manifest::Workload;
 use vitrine_kubernetes::status::ServiceStatus;
 
@@ -65,7 +65,7 @@ impl Api for Server<'_, '_> {
         self.0.runtime.pods().pod_log(self.0.hosts(), pod, container, previous)
     }
 
-    fn apply(&mut self, mut manifest: Manifest) -> Result<(), String> {
+    fn apply(&mut self, mut manifest: Manifest) -> Result<(), ApplyError> {
         // A workload's kind and its Redis containers decide which simulated servers exist, so they must stay.
         let shape = |it: &Workload| {
             (
@@ -79,9 +79,7 @@ impl Api for Server<'_, '_> {
             .iter()
             .find(|old| manifest.workload(&old.name).map(shape) != Some(shape(old)));
         if let Some(Workload { name, .. }) = changed {
-            return Err(format!(
-                "A running simulation cannot change which containers of `{name}` run a server or a Sentinel. Open the changed manifest."
-            ));
+            return Err(ApplyError::ChangedServers { workload: name.clone() });
         }
 
         let now_us = self.now_us();

@@ -56,7 +56,7 @@ impl Deployment {
     #[doc(hidden)]
     #[inline(never)]
     pub fn of_manifest(seed: u64, manifest: &str, options: Options) -> Result<Deployment, String> {
-        let parsed = Manifest::parse(manifest)?;
+        let parsed = Manifest::parse(manifest).map_err(|why| why.to_string())?;
         let pods = parsed.workloads.iter().flat_map(|it| (0..it.replicas).map(move |ordinal| (it, ordinal)));
         let mut nodes = Vec::new();
         for (number, (workload, ordinal)) in (0..).zip(pods.filter(|pod| pod.0.has_nodes())) {
@@ -155,7 +155,7 @@ impl Kubernetes<'_> {
         else {
             return Ok(());
         };
-        let manifest = Rc::new(Manifest::parse(&text)?);
+        let manifest = Rc::new(Manifest::parse(&text).map_err(|why| why.to_string())?);
 
         // By default, provide one machine more than anti-affinity and host ports need, and at least three.
         let with_anti_affinity = manifest

@@ -8,8 +8,8 @@
 use js_sys::{Array, Uint8Array};
 use std::io;
 use std::rc::Rc;
-use vitrine_cli::{Arguments, Batch, Entry, Host, Live, Output, ReadAt, Request};
-use vitrine_files::incoming::collect::{CALL_MS_MAX, Replies, Tls};
+use vitrine_cli::{Arguments, Batch, Entry, Host, HostError, Live, Output, ReadAt, Request};
+use vitrine_files::incoming::collect::{CALL_MS_MAX, CallError, Replies, Tls};
 use wasm_bindgen::prelude::*;
 
 #[wasm_bindgen]
@@ -49,6 +49,10 @@ fn text(value: JsValue) -> String {
     value.as_string().unwrap_or_default()
 }
 
+fn host_error(thrown: JsValue) -> HostError {
+    HostError::System { reason: text(thrown) }
+}
+
 struct DiskFile {
     computer: Computer,
     path: String,
@@ -66,8 +70,8 @@ impl ReadAt for DiskFile {
 }
 
 impl Host for Computer {
-    fn open(&self, path: &str) -> Result<Entry, String> {
-        let entry = self.entry(path).map_err(text)?;
+    fn open(&self, path: &str) -> Result<Entry, HostError> {
+        let entry = self.entry(path).map_err(host_error)?;
         Ok(match entry.as_f64() {
             Some(len) => {
                 Entry::File(Rc::new(DiskFile { computer: self.clone(), path: path.into(), len: len as u64 }))
@@ -77,8 +81,8 @@ impl Host for Computer {
         })
     }
 
-    fn read_stream(&self, path: &str) -> Result<Vec<u8>, String> {
-        Ok(self.stream(path, vitrine_cli::STREAM_LEN_MAX).map_err(text)?.to_vec())
+    fn read_stream(&self, path: &str) -> Result<Vec<u8>, HostError> {
+        Ok(self.stream(path, vitrine_cli::STREAM_LEN_MAX).map_err(host_error)?.to_vec())
     }
 
     fn is_link(&self, path: &str) -> bool {
@@ -146,7 +150,7 @@ fn start(command: String, lists: [Option<Array>; 3], computer: &Computer) -> Sta
         }
         None => Ok(State::Running(Box::new(Batch::new(Request::new(arguments)?, computer)))),
     });
-    state.unwrap_or_else(|why| State::Finished(Output::usage_error(&why)))
+    state.unwrap_or_else(|why| State::Finished(Output::usage_error(&why.to_string())))
 }
 
 #[inline(never)]
@@ -191,7 +195,9 @@ fn next_call(state: &mut State, elapsed_ms: f64) -> Option<Array> {
 fn receive(state: &mut State, received: Result<&[u8], String>) -> bool {
     let State::Collecting(collecting) = state else { return true };
     let Some(replies) = &mut collecting.replies else { return true };
-    let Some(result) = received.map_or_else(|why| Some(Err(why)), |bytes| replies.feed(bytes)) else {
+    let Some(result) =
+        received.map_or_else(|reason| Some(Err(CallError::Network { reason })), |bytes| replies.feed(bytes))
+    else {
         return false;
     };
     collecting.replies = None;

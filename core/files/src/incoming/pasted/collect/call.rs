@@ -6,10 +6,32 @@ use vitrine_core::resp::{Decoder, Value, encode_command};
 pub const CALL_MS_MAX: u32 = 5000;
 /// The most bytes in the replies of one call.
 pub const REPLY_LEN_MAX: usize = 1 << 20;
-/// The failure of a call that exceeds [`REPLY_LEN_MAX`].
-pub const TOO_LONG: &str = "the reply is too long";
-/// The failure of a call with a malformed reply.
-pub const NOT_REDIS: &str = "the reply is not that of a Redis server";
+
+/// Why a call has no replies, in a few words.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum CallError {
+    /// The replies exceed [`REPLY_LEN_MAX`].
+    #[error("the reply is too long")]
+    TooLong,
+    /// A reply is malformed.
+    #[error("the reply is not that of a Redis server")]
+    NotRedis,
+    /// Nothing listens at the address.
+    #[error("connection refused")]
+    Refused,
+    /// The call has exceeded [`CALL_MS_MAX`].
+    #[error("timed out")]
+    TimedOut,
+    /// The connection has ended before the last reply.
+    #[error("the server closed the connection (check TLS and protected mode)")]
+    Closed,
+    /// The front end's resolver, socket or TLS library has failed.
+    #[error("{reason}")]
+    Network {
+        /// The front end's message.
+        reason: String,
+    },
+}
 
 /// Every command besides `AUTH`. docs/LIVE.md lists them.
 #[derive(Clone, PartialEq, Eq)]
@@ -82,14 +104,14 @@ pub struct Replies {
 
 impl Replies {
     /// Decodes received bytes. Returns `None` until all replies have arrived or the call has failed.
-    pub fn feed(&mut self, bytes: &[u8]) -> Option<Result<Vec<Value>, String>> {
+    pub fn feed(&mut self, bytes: &[u8]) -> Option<Result<Vec<Value>, CallError>> {
         self.len += bytes.len();
         if self.len > REPLY_LEN_MAX {
-            return Some(Err(TOO_LONG.into()));
+            return Some(Err(CallError::TooLong));
         }
         self.decoder.feed(bytes);
         while self.values.len() < self.count {
-            let Ok(value) = self.decoder.next() else { return Some(Err(NOT_REDIS.into())) };
+            let Ok(value) = self.decoder.next() else { return Some(Err(CallError::NotRedis)) };
             self.values.push(value?);
         }
         Some(Ok(std::mem::take(&mut self.values)))

@@ -11,7 +11,8 @@ use super::super::classes::{
 };
 use super::super::group::OPTIONS;
 use super::call::Query;
-use super::server::{Server, reason, record, string};
+use super::error::Refusal;
+use super::server::{Server, record, string};
 use crate::incoming::lines::is_loopback;
 use crate::words;
 use vitrine_collections::{OrdMap, OrdSet};
@@ -115,7 +116,7 @@ fn failed_queries(server: &Server) -> impl Iterator<Item = String> {
     server.replies.iter().filter_map(move |(query, reply)| {
         let is_answered = reply.as_bytes().is_some() || reply.as_array().is_some_and(|it| !it.is_empty());
         (!is_answered && (has_users || *query != Query::Users))
-            .then(|| format!("{} failed, because {}.", query.line(), reason(reply)))
+            .then(|| format!("{} failed, because {}.", query.line(), Refusal::of(reply)))
     })
 }
 

@@ -4,6 +4,7 @@
 //! The result is text that the parsers for pasted output read.
 
 mod call;
+mod error;
 mod gaps;
 mod redact;
 mod server;
@@ -11,8 +12,9 @@ mod target;
 mod text;
 
 pub use super::classes::OUTPUT_CLASSES;
-pub use call::{CALL_MS_MAX, Call, NOT_REDIS, REPLY_LEN_MAX, Replies, TOO_LONG};
-pub use target::{Tls, is_address};
+pub use call::{CALL_MS_MAX, Call, CallError, REPLY_LEN_MAX, Replies};
+pub use error::{CollectError, Refusal};
+pub use target::{TargetError, Tls, is_address};
 
 use crate::incoming::text::TEXT_LEN_MAX;
 use call::Query;
@@ -20,7 +22,6 @@ use server::{Server, Stage};
 use std::net::IpAddr;
 use target::Target;
 use vitrine_core::resp::Value;
-use vitrine_data::numbers::bytes;
 
 /// The maximum number of nodes to contact.
 const NODES_MAX: usize = 200;
@@ -52,8 +53,8 @@ impl Collector {
     /// Starts at a `redis://` or `rediss://` address. `variable` reads the environment.
     ///
     /// # Errors
-    /// The address or the environment is invalid. The message quotes neither.
-    pub fn new(url: &str, variable: &dyn Fn(&str) -> Option<String>) -> Result<Collector, String> {
+    /// The address or the environment is invalid.
+    pub fn new(url: &str, variable: &dyn Fn(&str) -> Option<String>) -> Result<Collector, TargetError> {
         let target = Target::parse(url, variable)?;
         let mut first = Server::new(&target.host, target.port, "", false);
         // Only its first reply tells whether it is a Sentinel.
@@ -77,9 +78,7 @@ impl Collector {
     pub fn next_call(&mut self, elapsed_ms: u64) -> Option<Call> {
         if elapsed_ms > TOTAL_MS_MAX {
             let late = self.servers.iter_mut().filter(|server| server.stage < Stage::Done);
-            late.for_each(|server| {
-                server.fail(format!("the time limit of {} s has passed", TOTAL_MS_MAX / 1000))
-            });
+            late.for_each(|server| server.fail(CollectError::OutOfTime { limit_s: TOTAL_MS_MAX / 1000 }));
         }
 
         let at = self.current()?;
@@ -95,10 +94,11 @@ impl Collector {
         })
     }
 
-    /// Takes one reply for each command of the last call, or a few words on why it failed.
-    pub fn receive(&mut self, replies: Result<Vec<Value>, String>) {
+    /// Takes one reply for each command of the last call, or why it failed.
+    pub fn receive(&mut self, replies: Result<Vec<Value>, CallError>) {
         let Some(at) = self.current() else { return };
-        let mut result = replies.and_then(|replies| self.servers[at].receive(replies));
+        let mut result =
+            replies.map_err(CollectError::Call).and_then(|replies| self.servers[at].receive(replies));
         if result.is_ok() && self.servers.len() == 1 && self.servers[0].stage >= Stage::Sample {
             result = self.discover();
         }
@@ -108,10 +108,10 @@ impl Collector {
     }
 
     /// Adds the nodes that the first server lists. Their own lists are not followed.
-    fn discover(&mut self) -> Result<(), String> {
+    fn discover(&mut self) -> Result<(), CollectError> {
         let is_sentinel = self.servers[0].is_sentinel;
         if is_sentinel && self.servers[0].groups().is_empty() {
-            return Err("this Sentinel monitors no master".into());
+            return Err(CollectError::NoMaster);
         }
 
         for mut peer in self.servers[0].peers() {
@@ -120,13 +120,13 @@ impl Collector {
             }
             if self.servers.len() == NODES_MAX {
                 self.servers.truncate(1);
-                return Err(format!("the deployment has more than {NODES_MAX} nodes"));
+                return Err(CollectError::TooManyNodes { limit: NODES_MAX });
             }
             let login =
                 if peer.is_sentinel { self.servers[0].logins.first() } else { self.target.login.as_ref() };
             peer.logins.extend(login.cloned());
             if let Some(why) = self.objection(&peer) {
-                peer.fail(why.into());
+                peer.fail(why);
             }
             self.servers.push(peer);
         }
@@ -134,24 +134,23 @@ impl Collector {
     }
 
     /// Returns a reason not to contact a discovered address. A connection would send it the user's password.
-    fn objection(&self, peer: &Server) -> Option<&'static str> {
+    fn objection(&self, peer: &Server) -> Option<CollectError> {
         let is_special = match peer.host.parse::<IpAddr>().map(|ip| ip.to_canonical()) {
             Ok(IpAddr::V4(ip)) => ip.is_unspecified() || ip.is_link_local() || ip.is_multicast(),
             Ok(IpAddr::V6(ip)) => ip.is_unspecified() || ip.is_unicast_link_local() || ip.is_multicast(),
             Err(_) => !target::is_host(&peer.host),
         };
         if is_special || peer.port == 0 {
-            return Some("this is not a usable address");
+            return Some(CollectError::UnusableAddress);
         }
-        (peer.is_loopback() && !self.servers[0].is_loopback())
-            .then_some("this is a loopback address of another host, so run the command there")
+        (peer.is_loopback() && !self.servers[0].is_loopback()).then_some(CollectError::RemoteLoopback)
     }
 
     /// Returns the snapshot, once there is no next call.
     ///
     /// # Errors
-    /// Why the given server could not be read, or why the snapshot could not be opened again, in a few words.
-    pub fn finish(&self) -> Result<Snapshot, String> {
+    /// The given server could not be read, or the snapshot could not be opened again.
+    pub fn finish(&self) -> Result<Snapshot, CollectError> {
         if let Some(why) = &self.servers[0].failure {
             return Err(why.clone());
         }
@@ -160,11 +159,7 @@ impl Collector {
         let gaps = gaps::find(&self.servers);
         let text = text::write(&self.servers, &contacted, &gaps);
         if text.len() as u64 > TEXT_LEN_MAX {
-            return Err(format!(
-                "its snapshot would have {}, and Vitrine opens at most {}; audit the configuration files instead",
-                bytes(text.len() as u64),
-                bytes(TEXT_LEN_MAX)
-            ));
+            return Err(CollectError::SnapshotTooLong { len: text.len() as u64 });
         }
         Ok(Snapshot { text, contacted, gaps: gaps.into_iter().map(|gap| gap.text).collect() })
     }

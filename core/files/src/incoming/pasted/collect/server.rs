@@ -6,7 +6,8 @@ use super::super::address::Address;
 use super::super::facts::Facts;
 use super::super::records::Record;
 use super::super::scan;
-use super::call::{NOT_REDIS, Query};
+use super::call::{CallError, Query};
+use super::error::{CollectError, Refusal};
 use crate::incoming::pasted::member::Member;
 use std::net::IpAddr;
 use vitrine_core::resp::Value;
@@ -41,22 +42,8 @@ pub(super) struct Server {
     pub logins: Vec<Vec<String>>,
     pub stage: Stage,
     pub is_contacted: bool,
-    pub failure: Option<String>,
+    pub failure: Option<CollectError>,
     pub replies: Vec<(Query, Value)>,
-}
-
-/// Describes an error reply without quoting it, because its text may contain a password.
-pub(super) fn reason(reply: &Value) -> &'static str {
-    match reply.as_error().and_then(|text| text.split(|&b| b == b' ').next()) {
-        Some(b"NOAUTH" | b"WRONGPASS") => {
-            "the login is missing or wrong (set VITRINE_PASSWORD and VITRINE_USER, or VITRINE_SENTINEL_PASSWORD)"
-        }
-        Some(b"NOPERM") => "the user has no permission",
-        Some(b"DENIED") => "the server is in protected mode",
-        Some(b"LOADING" | b"BUSY" | b"MASTERDOWN") => "the server is busy or not ready",
-        Some(_) => "the server refused the command",
-        None => NOT_REDIS,
-    }
 }
 
 pub(super) fn string(value: &Value) -> String {
@@ -97,7 +84,7 @@ impl Server {
         self.field("cluster_enabled") == "1"
     }
 
-    pub fn fail(&mut self, why: String) {
+    pub fn fail(&mut self, why: CollectError) {
         self.stage = Stage::Done;
         self.failure = Some(why);
         self.replies.clear();
@@ -230,10 +217,10 @@ impl Server {
     }
 
     /// Takes the replies of this stage, and advances. The error says why the server cannot be read.
-    pub fn receive(&mut self, mut replies: Vec<Value>) -> Result<(), String> {
+    pub fn receive(&mut self, mut replies: Vec<Value>) -> Result<(), CollectError> {
         let queries = self.queries();
         if replies.len() != queries.len() + self.logins.len().min(1) {
-            return Err(NOT_REDIS.into());
+            return Err(CallError::NotRedis.into());
         }
 
         // A node without a password rejects `AUTH`, but still answers the other commands.
@@ -249,7 +236,10 @@ impl Server {
             let is_needed = self.stage == Stage::Groups
                 || matches!(query, Query::Info | Query::ClusterNodes | Query::Masters);
             if is_needed && reply.as_error().is_some() {
-                return Err(format!("{} failed, because {}", query.line().escape_default(), reason(&reply)));
+                return Err(CollectError::CommandFailed {
+                    command: query.line(),
+                    refusal: Refusal::of(&reply),
+                });
             }
             self.replies.push((query, reply));
         }
@@ -257,14 +247,14 @@ impl Server {
         self.is_sentinel = !self.field("sentinel_masters").is_empty();
         self.stage = match self.stage {
             Stage::Identify if !self.is_sentinel && self.field("role").is_empty() => {
-                return Err(NOT_REDIS.into());
+                return Err(CallError::NotRedis.into());
             }
             Stage::Identify => Stage::Details,
             Stage::Details if self.has_unexpected_id() => {
-                return Err("another server answers at this address, or it has just restarted".into());
+                return Err(CollectError::UnexpectedId);
             }
             Stage::Details if self.groups().len() > GROUPS_MAX => {
-                return Err(format!("it monitors more than {GROUPS_MAX} masters"));
+                return Err(CollectError::TooManyMasters { limit: GROUPS_MAX });
             }
             Stage::Details if !self.groups().is_empty() => Stage::Groups,
             Stage::Details if self.field("role") == "master" => Stage::Sample,

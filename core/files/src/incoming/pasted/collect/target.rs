@@ -3,7 +3,19 @@
 
 use std::net::IpAddr;
 
-const FORM: &str = "An address has the form redis://HOST:PORT or rediss://HOST:PORT.";
+/// Why an address or the environment is invalid. The message quotes neither.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TargetError {
+    /// The address cannot be parsed.
+    #[error("An address has the form redis://HOST:PORT or rediss://HOST:PORT.")]
+    InvalidAddress,
+    /// The address has a user or a password.
+    #[error("Remove the login from the address. Set VITRINE_PASSWORD, and VITRINE_USER for an ACL user.")]
+    LoginInAddress,
+    /// A client certificate has no key, or the reverse.
+    #[error("Set both VITRINE_TLS_CERT and VITRINE_TLS_KEY, or neither.")]
+    IncompleteIdentity,
+}
 
 /// The settings of TLS connections.
 #[derive(Clone)]
@@ -41,31 +53,30 @@ pub(super) fn is_host(text: &str) -> bool {
 }
 
 impl Target {
-    pub fn parse(url: &str, variable: &dyn Fn(&str) -> Option<String>) -> Result<Target, String> {
+    pub fn parse(url: &str, variable: &dyn Fn(&str) -> Option<String>) -> Result<Target, TargetError> {
         let variable = |name: &str| variable(name).filter(|value| !value.is_empty());
-        let (scheme, rest) =
-            url.split_once("://").filter(|it| matches!(it.0, "redis" | "rediss")).ok_or(FORM)?;
+        let (scheme, rest) = url
+            .split_once("://")
+            .filter(|it| matches!(it.0, "redis" | "rediss"))
+            .ok_or(TargetError::InvalidAddress)?;
         // Reports quote the address, and redis-cli reads even `redis://WORD@HOST` as a password.
         if rest.contains('@') {
-            return Err(
-                "Remove the login from the address. Set VITRINE_PASSWORD, and VITRINE_USER for an ACL user."
-                    .into(),
-            );
+            return Err(TargetError::LoginInAddress);
         }
 
         let (place, database) = rest.split_once('/').unwrap_or((rest, ""));
         let (host, port) =
             place.rsplit_once(':').filter(|_| !place.ends_with(']')).unwrap_or((place, "6379"));
         let host = host.trim_matches(['[', ']']);
-        let port = port.parse().ok().filter(|&port| port != 0).ok_or(FORM)?;
+        let port = port.parse().ok().filter(|&port| port != 0).ok_or(TargetError::InvalidAddress)?;
         if !is_host(host) || !database.bytes().all(|b| b.is_ascii_digit()) {
-            return Err(FORM.into());
+            return Err(TargetError::InvalidAddress);
         }
 
         let certificate = variable("VITRINE_TLS_CERT");
         let key = variable("VITRINE_TLS_KEY");
         if certificate.is_some() != key.is_some() {
-            return Err("Set both VITRINE_TLS_CERT and VITRINE_TLS_KEY, or neither.".into());
+            return Err(TargetError::IncompleteIdentity);
         }
         let tls = Tls {
             ca: variable("VITRINE_TLS_CA"),
