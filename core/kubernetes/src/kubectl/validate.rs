@@ -6,14 +6,14 @@
 use super::{Outcome, Stop};
 use crate::manifest::Value;
 use crate::manifest::fields::{items, kind, labels, name};
-use crate::manifest::schema::{self, UNKNOWN_FIELD};
+use crate::manifest::schema::{self, Reason};
 
 /// Checks the fields of an object as the user wrote it. `old` is the object that it replaces. Only a strict
 /// check rejects unknown fields.
 pub fn check_fields(old: Option<&Value>, new: &Value, is_strict: bool) -> Outcome {
     // Only new errors count: the cluster already runs with those of the old object.
     let old_errors = old.map(schema::errors).unwrap_or_default();
-    let mut errors = schema::errors(new).into_iter().filter(|it| is_strict || it.why != UNKNOWN_FIELD);
+    let mut errors = schema::errors(new).into_iter().filter(|it| is_strict || it.why != Reason::UnknownField);
     match errors.find(|it| !old_errors.contains(it)) {
         Some(error) => Err(invalid(old.unwrap_or(new), &format!("{}: {}", error.path, error.why))),
         None => Ok(()),

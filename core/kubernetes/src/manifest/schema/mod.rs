@@ -10,8 +10,6 @@ use super::Value;
 use super::fields::kind;
 pub(super) use scalars::is_relative;
 
-/// The reason for a field that its structure does not have. `kubectl apply` fails on it, and `kubectl patch` only warns.
-pub const UNKNOWN_FIELD: &str = "unknown field";
 const REQUIRED: &str = "Required value";
 const ERRORS_MAX: usize = 100;
 
@@ -20,8 +18,22 @@ const ERRORS_MAX: usize = 100;
 pub struct Error {
     /// Such as `spec.ports[1].name`.
     pub path: String,
-    /// Close to the words of the API server, and without any secret.
-    pub why: String,
+    /// What is wrong with it.
+    pub why: Reason,
+}
+
+/// Why a field is rejected.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Reason {
+    /// Its structure has no such field. `kubectl apply` fails on it, and `kubectl patch` only warns.
+    #[error("unknown field")]
+    UnknownField,
+    /// Its value is missing or invalid.
+    #[error("{rule}")]
+    BrokenRule {
+        /// Close to the words of the API server, and without any secret.
+        rule: String,
+    },
 }
 
 /// Returns the errors of an object. It has none if its kind is not simulated.
@@ -60,9 +72,13 @@ impl<'a> FieldType<'a> {
 struct Errors(Vec<Error>);
 
 impl Errors {
-    fn add(&mut self, path: &str, why: impl Into<String>) {
+    fn add(&mut self, path: &str, rule: impl Into<String>) {
+        self.reject(path, Reason::BrokenRule { rule: rule.into() });
+    }
+
+    fn reject(&mut self, path: &str, why: Reason) {
         if self.0.len() < ERRORS_MAX {
-            self.0.push(Error { path: path.trim_start_matches('.').to_owned(), why: why.into() });
+            self.0.push(Error { path: path.trim_start_matches('.').to_owned(), why });
         }
     }
 
@@ -111,7 +127,7 @@ impl Errors {
 
         let is_known = |key: &str| fields.iter().any(|it| it.0 == "*" || it.0.trim_end_matches('!') == key);
         for key in value.as_object().into_iter().flatten().map(|it| it.0).filter(|key| !is_known(key)) {
-            self.add(&format!("{path}.{key}"), UNKNOWN_FIELD);
+            self.reject(&format!("{path}.{key}"), Reason::UnknownField);
         }
     }
 }
