@@ -47,12 +47,8 @@ pub(crate) fn shortest(working_folder: &str, path: &str) -> String {
 
 impl Input<'_> {
     /// Returns the Compose file that is applied on request on top of a setup's first one.
-    pub fn overlay_name(&self, servers: &Servers) -> Option<&str> {
-        if let Some(last) = self.incoming.compose_order.last() {
-            return Some(last);
-        }
-        let names = self.incoming.found.iter().filter(|it| it.kind == Kind::Compose).map(|it| it.file.path());
-        names.filter(|it| servers.from.contains(&format!(" and {it}"))).max_by_key(|it| it.len())
+    pub fn overlay_name<'a>(&'a self, servers: &'a Servers) -> Option<&'a str> {
+        self.incoming.compose_order.last().or(servers.overlay.as_ref()).map(String::as_str)
     }
 
     /// Returns the path of the overlay, which distinguishes a setup from that of its base file.
@@ -65,7 +61,7 @@ impl Input<'_> {
     /// user's keys.
     fn is_part(&self, found: &Found, servers: &Servers) -> bool {
         let name = found.file.path();
-        let is_compose = servers.nodes.iter().any(|it| service(it).is_some());
+        let is_compose = servers.nodes.iter().any(|it| it.service.is_some());
         let is_included = || {
             let mut confs = self
                 .incoming
@@ -110,7 +106,7 @@ impl Input<'_> {
         let mut files = Vec::new();
         let mut texts = Texts::new();
         let mut definitions = Vec::new();
-        let is_compose = servers.nodes.iter().any(|it| service(it).is_some());
+        let is_compose = servers.nodes.iter().any(|it| it.service.is_some());
         let mut parts = Vec::from_iter(
             self.incoming
                 .found
@@ -161,7 +157,7 @@ impl Input<'_> {
             let included = files.iter().filter(|it| conf.is_some_and(|conf| includes(&conf.text, &it.name)));
             let names = conf.into_iter().chain(included).map(|it| &it.name).chain(&node.read);
             let files = names.filter_map(|it| editable(it)).filter(|it| !definitions.contains(it)).collect();
-            Origin { node: node.name.clone(), service: service(node).map(Into::into), files }
+            Origin { node: node.name.clone(), service: node.service.clone(), files }
         };
         let origins = servers.nodes.iter().map(origin).collect();
 
@@ -220,11 +216,6 @@ impl Input<'_> {
 
         Sources { texts, definitions, extenders, origins, fallback, import: Arc::new(import) }
     }
-}
-
-/// Returns the name of a node's Compose service, which the import appends to `from`.
-fn service(node: &Server) -> Option<&str> {
-    Some(node.from.rsplit_once(", service ")?.1)
 }
 
 /// Returns whether a configuration's `include` or `aclfile` names a file. Folders are ignored.

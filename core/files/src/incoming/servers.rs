@@ -79,6 +79,8 @@ pub struct Server {
     pub keys: Option<KeySet>,
     /// Where it is described: the path of its redis.conf, or its service.
     pub from: String,
+    /// Its Compose service, or that of the node whose configuration implies it.
+    pub service: Option<String>,
     /// The paths of the provided files that its container has read.
     pub read: Vec<String>,
     /// The address of the running server that it is a copy of.
@@ -225,6 +227,8 @@ type ShardPlan = (Vec<String>, Option<(u16, u16)>);
 pub struct Servers {
     /// Where they are described: `docker-compose.yml`, `redis.conf`.
     pub from: String,
+    /// The Compose file that was applied on top of `main_file`, if the import has chosen one.
+    pub overlay: Option<String>,
     /// The Compose file, or the first manifest with a server.
     pub main_file: Option<String>,
     /// The servers.

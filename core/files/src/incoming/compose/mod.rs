@@ -150,6 +150,7 @@ pub(super) fn servers(incoming: &Incoming, used: &mut OrdSet<String>) -> Result<
                         if offers.iter().any(is_same) {
                             continue;
                         }
+                        servers.overlay = Some(file.path().to_owned());
                         servers.from = servers.from.replacen(
                             base.path(),
                             &format!("{} and {}", base.path(), file.path()),

@@ -198,6 +198,7 @@ impl Daemon<'_> {
                 None,
             );
             let Some(node) = servers.nodes.last_mut() else { continue };
+            node.service = Some(service.name.to_string());
 
             let read =
                 process.server.conf_path.iter().chain(

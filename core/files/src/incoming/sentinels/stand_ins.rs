@@ -204,6 +204,7 @@ fn free_port(servers: &Servers, map: &Map, after: u16) -> u16 {
 /// it gets its own machine.
 fn add_node(servers: &mut Servers, name: String, from: usize, host: Option<&str>, text: &str) {
     let path = servers.nodes[from].from.clone();
+    let service = servers.nodes[from].service.clone();
     let beside = servers.nodes[from].machine.clone();
     let conf = match stored::is_sentinel(text) {
         // A copy has been read already.
@@ -221,6 +222,7 @@ fn add_node(servers: &mut Servers, name: String, from: usize, host: Option<&str>
 
     servers.add(name, &path, &conf, None);
     let Some(node) = servers.nodes.last_mut() else { return };
+    node.service = service;
     node.aliases.extend(host.map(str::to_owned));
     node.machine = match host {
         Some(host) if is_loopback(host) => beside,
