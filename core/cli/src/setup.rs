@@ -11,7 +11,7 @@
 //! reproduce. A gap prevents a pass unless the deployment or `--allow-missing` accepts it.
 
 use crate::choice::{ONLY_DATA, choose, remove_samples, servers_of};
-use crate::commands::scenario::{VersionForPods, on_version, parse, starts_code};
+use crate::commands::scenario::{VersionForPods, is_foreign_hash, on_version, parse, starts_code};
 use crate::discovery::unrendered;
 use crate::files::{Collected, Host, Remarks, list, reworded};
 use crate::findings::UNREADABLE;
@@ -24,7 +24,7 @@ use vitrine_audit::caches::{self, Cache};
 use vitrine_audit::cause::Cause;
 use vitrine_audit::{Audit, AuditError, Sources};
 use vitrine_collections::OrderBy;
-use vitrine_core::sim::language::{Scenario, TimedCommand};
+use vitrine_core::sim::language::{Remark, Scenario, TimedCommand};
 use vitrine_core::sim::machine::{ALL_NODES, MachineChange};
 use vitrine_core::sim::model::{Deployment, Gap, GapImpact, GapKind, Gaps, Op};
 use vitrine_core::sim::setup::Setup as ReleasedSetup;
@@ -213,10 +213,10 @@ fn start(mut world: World) -> Result<World, StartError> {
     }
 
     let problems = if world.has_pods() { pod_start::problems(&world) } else { Vec::new() };
-    Err(problems
-        .into_iter()
-        .next()
-        .map_or(StartError::NotReady, |problem| StartError::PodsNotReady { problem }))
+    Err(match problems.into_iter().next() {
+        Some(problem) => StartError::PodsNotReady { problem },
+        None => StartError::NotReady,
+    })
 }
 
 /// Runs until a new cluster has formed and its replicas have connected. Declaring a size before that would
@@ -242,10 +242,8 @@ fn play(scenario: &Scenario) -> Result<World, StartError> {
 
     let (world, outcome) =
         scenario.run(EVENTS_MAX).map_err(|reason| StartError::ScenarioCannotRun { reason })?;
-    // Another version of the engine has other hashes.
-    let is_real_failure = |line: &str| scenario.warning().is_none() || !line.starts_with("expect hash");
-    if let Some(failed) = outcome.failures.iter().chain(&outcome.refused).find(|it| is_real_failure(&it.line))
-    {
+    let is_real_failure = |failure: &&Remark| !is_foreign_hash(scenario, failure);
+    if let Some(failed) = outcome.failures.iter().chain(&outcome.refused).find(is_real_failure) {
         // The arguments of a command may be passwords.
         let words: Vec<&str> = failed.line.splitn(3, ' ').collect();
         let line = match words[..] {
@@ -321,7 +319,10 @@ impl Setup {
             has_no_setup
                 && matches!(
                     it,
-                    Problem::NoConfigMap { .. } | Problem::NoServers { .. } | Problem::Foreign { .. }
+                    Problem::NoConfigMap { .. }
+                        | Problem::NoServers { .. }
+                        | Problem::Foreign { .. }
+                        | Problem::Enterprise
                 )
         });
         let cause = cause.map(|at| reworded(&problems.remove(at)));

@@ -105,6 +105,12 @@ fn expects_hash(command: &Command) -> bool {
     matches!(command, Command::Expect(it) if matches!(it.what, Condition::Hash { .. }))
 }
 
+/// Returns true for a hash that another version of the engine recorded, which proves nothing here.
+pub fn is_foreign_hash(scenario: &Scenario, failure: &Remark) -> bool {
+    let command = scenario.steps.get(failure.step).map(|step| &step.what);
+    command.is_some_and(expects_hash) && scenario.warning().is_some()
+}
+
 /// Stands in for the JavaScript runner, and records that a world needed it.
 #[derive(Default)]
 struct NoRunner {
@@ -155,12 +161,6 @@ impl Run {
 
     fn line_of(&self, step: usize) -> u32 {
         self.lines.get(step).copied().unwrap_or(0)
-    }
-
-    /// Returns true for a hash that another version of the engine recorded, which proves nothing here.
-    fn is_foreign_hash(&self, failure: &Remark) -> bool {
-        let command = self.scenario.steps.get(failure.step).map(|step| &step.what);
-        command.is_some_and(expects_hash) && self.scenario.warning().is_some()
     }
 
     /// Returns the recording of each step that starts JavaScript.
@@ -221,8 +221,9 @@ impl Run {
     /// Returns the result of the run, which has ended or was cut short.
     fn checked(&self, name: &str) -> Checked {
         let outcome = self.player.outcome_of_steps();
+        let is_foreign = |failure: &&Remark| is_foreign_hash(&self.scenario, failure);
         let (foreign, failures): (Vec<&Remark>, Vec<_>) =
-            outcome.failures.iter().chain(&outcome.refused).partition(|it| self.is_foreign_hash(it));
+            outcome.failures.iter().chain(&outcome.refused).partition(is_foreign);
         let gap = self.gap(outcome.held, !foreign.is_empty());
 
         let passed = format!("{} passed", count(outcome.held as u64, "expectation", "expectations"));

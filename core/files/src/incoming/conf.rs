@@ -138,6 +138,7 @@ fn read_into(mut conf: Conf, text: &str, path: &str, found: &[Found]) -> Conf {
         command_names: CommandNames::default(),
         tls_port: None,
         plain_port: None,
+        has_noted_comment: false,
     };
     reader.lines(text, path, 0);
     reader.ensure_tcp_port();
@@ -178,6 +179,8 @@ struct ConfReader<'a> {
     tls_port: Option<String>,
     /// The value of the last `port`.
     plain_port: Option<String>,
+    /// Whether a comment after a directive has been reported.
+    has_noted_comment: bool,
 }
 
 /// What becomes of a line.
@@ -311,7 +314,7 @@ impl ConfReader<'_> {
 
     /// Reports the first comment after a directive. A file that has one usually has many.
     fn note_comment(&mut self, place: &GapSource, line: &str) {
-        if !self.conf.notes.iter().any(|note| matches!(note, Note::Rejected { why, .. } if why == COMMENT)) {
+        if !std::mem::replace(&mut self.has_noted_comment, true) {
             self.conf.notes.push(rejected(place, line, COMMENT));
         }
     }

@@ -38,6 +38,8 @@ pub enum Problem {
         /// What to do, as a sentence.
         advice: &'static str,
     },
+    /// It is a resource of the Redis Enterprise operator.
+    Enterprise,
     /// A tool turns it into a Kubernetes manifest.
     Unrendered {
         /// What it is: `a Helm chart template`.
@@ -141,6 +143,10 @@ impl fmt::Display for Problem {
                 )
             }
             Problem::Foreign { what, advice } => write!(f, "This is {what}. {advice}"),
+            Problem::Enterprise => f.write_str(
+                "This is a Redis Enterprise resource. Its proxy and its cluster manager are not simulated, and it is \
+                 neither Redis Cluster nor Sentinel. Only its data can be opened: export a database as an RDB file.",
+            ),
             Problem::Unrendered { what, commands } => {
                 write!(f, "This is {what}. Drop the output of `{}`.", commands.join("` or `"))
             }

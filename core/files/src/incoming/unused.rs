@@ -35,10 +35,7 @@ impl Found {
 
     /// Returns whether it describes servers on Kubernetes, and its problem says what to open instead.
     pub fn has_deployment_advice(&self) -> bool {
-        match &self.kind {
-            Kind::Unusable(Problem::Foreign { what, .. }) => what.contains("Enterprise"),
-            kind => matches!(kind, Kind::Unusable(Problem::Unrendered { .. })),
-        }
+        matches!(self.kind, Kind::Unusable(Problem::Enterprise | Problem::Unrendered { .. }))
     }
 
     /// Returns whether it is a kustomization that may change servers.
@@ -51,7 +48,11 @@ impl Found {
         let path = self.file.path();
         let is_damaged = match &self.kind {
             Kind::Unusable(
-                Problem::Unknown | Problem::Empty | Problem::Foreign { .. } | Problem::Unrendered { .. },
+                Problem::Unknown
+                | Problem::Empty
+                | Problem::Foreign { .. }
+                | Problem::Enterprise
+                | Problem::Unrendered { .. },
             ) => false,
             kind => matches!(kind, Kind::Unusable(_)),
         };

@@ -5,12 +5,6 @@ use super::super::note::Problem;
 use vitrine_kubernetes::manifest::Value;
 use vitrine_kubernetes::manifest::fields::{items, kind, name, text};
 
-const ENTERPRISE: Problem = Problem::Foreign {
-    what: "a Redis Enterprise resource",
-    advice: "Its proxy and its cluster manager are not simulated, and it is neither Redis Cluster nor Sentinel. \
-             Only its data can be opened: export a database as an RDB file.",
-};
-
 /// The API group of an object; empty for the core group.
 pub(super) fn group(object: &Value) -> &str {
     object["apiVersion"].as_str().and_then(|version| version.split_once('/')).map_or("", |it| it.0)
@@ -40,7 +34,7 @@ pub(super) fn problem(object: &Value) -> Option<Problem> {
 
     // For each tool, suggest the commands that print the rendered manifests.
     let (what, commands) = match kind(object) {
-        _ if group.ends_with("redislabs.com") => return Some(ENTERPRISE),
+        _ if group.ends_with("redislabs.com") => return Some(Problem::Enterprise),
         "HelmRelease" => {
             let target = text(&spec["targetNamespace"]);
             let by_default = if target.is_empty() { own.to_owned() } else { format!("{target}-{own}") };
