@@ -170,7 +170,7 @@ fn with_sentinels(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reas
     let reasons = survivors.iter().filter_map(|&sentinel| {
         let name = world.name_of_host(sentinel);
         let view = world.sentinel_belief(sentinel, Some(&shard.group))?;
-        let Some((wait, clause)) = world.failover_wait(sentinel, &view) else {
+        let Some((wait, clause)) = world.failover_cause(sentinel, &view) else {
             let why = format!("The failover that {name} leads does not finish.");
             return view.failover.map(|_| (1, (Cause::FailoverFails, why, true)));
         };
@@ -195,8 +195,7 @@ fn with_sentinels(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reas
             FailoverWait::Quorum => (4, placement_or(Cause::Quorum), false),
             FailoverWait::DownAfter => (5, Cause::SlowDetection, false),
         };
-        // Drop the time of the next attempt, which means nothing in a report.
-        let clause = redacted(clause.split("; its next attempt").next().unwrap_or_default());
+        let clause = redacted(&clause);
         let why = format!(
             "{name} cannot fail over, because {clause}.{}",
             duplicate_id(trial, shard, sentinel)

@@ -16,7 +16,6 @@ use crate::words::clipped;
 use crate::workspace::connections::Session;
 use crate::workspace::hosts::{is_loopback, node_at};
 use vitrine_core::resp::Value;
-use vitrine_core::sim::terminal::NO_ANSWER;
 use vitrine_kubernetes::container::redis_cli::{self, Invocation, Refusal, csv, is_verbatim, raw};
 use vitrine_shell::streams::Reader;
 use vitrine_shell::{Halt, Run, placeholder_in};
@@ -198,9 +197,13 @@ impl Shell {
             invocation.is_formatted.unwrap_or(self.streams.reader(1) == Some(&Reader::Terminal));
 
         for _ in 0..count {
-            let Reply { shown, value, is_error } = self.send(session, args).await?;
+            let reply = self.send(session, args).await?;
+            if reply.is_error && reply.value.is_none() {
+                return self.fail_unreachable(invocation, &reply).await;
+            }
+
+            let Reply { shown, value, is_error, .. } = reply;
             match value {
-                None if is_error => return self.fail_unreachable(invocation, &shown).await,
                 None => {}
                 // An error reply is a success for the shell, unless `-e` is given.
                 Some(value) if is_error && invocation.fails_on_error => {
@@ -223,8 +226,9 @@ impl Shell {
     }
 
     /// Fails a redis-cli whose node did not reply. Returns the exit status.
-    async fn fail_unreachable(&mut self, invocation: &Invocation, error: &str) -> Run {
-        let is_silent = error.starts_with(NO_ANSWER);
+    async fn fail_unreachable(&mut self, invocation: &Invocation, reply: &Reply) -> Run {
+        let error = reply.shown.as_str();
+        let is_silent = reply.has_timed_out;
         if (is_silent || error.ends_with("timed out")) && self.time_left_us() < u64::MAX {
             self.rehearsal.advance(self.time_left_us()).await?;
             return Err(Halt::Exit(TIMED_OUT));
@@ -254,11 +258,11 @@ impl Shell {
             let args =
                 ["SCAN", &cursor, "MATCH", invocation.pattern.as_deref().unwrap_or("*"), "COUNT", SCAN_COUNT];
             let reply = self.send(session, &args.map(str::to_owned)).await?;
-            let Some(value) = reply.value else {
-                return self.fail_unreachable(invocation, &reply.shown).await;
+            let Some(value) = &reply.value else {
+                return self.fail_unreachable(invocation, &reply).await;
             };
             let Some([next, keys]) = value.as_array() else {
-                return self.print_diagnostic(&format!("SCAN error: {}", raw(&value).trim_end())).map(|()| 1);
+                return self.print_diagnostic(&format!("SCAN error: {}", raw(value).trim_end())).map(|()| 1);
             };
 
             let is_formatted =

@@ -38,15 +38,18 @@ pub struct Reply {
     /// `None` if the node did not answer.
     pub value: Option<Value>,
     pub is_error: bool,
+    /// Whether the command was sent, and no reply came in time.
+    pub has_timed_out: bool,
 }
 
 impl Reply {
-    fn of(lines: Vec<TermLine>) -> Reply {
+    fn of(lines: Vec<TermLine>, has_timed_out: bool) -> Reply {
         let last = lines.into_iter().rfind(|line| matches!(line.kind, TermKind::Reply | TermKind::Error));
         last.map_or_else(Reply::default, |line| Reply {
             is_error: line.kind == TermKind::Error,
             shown: line.text,
             value: line.value,
+            has_timed_out,
         })
     }
 }
@@ -114,9 +117,9 @@ impl Shell {
     }
 
     async fn request<S: AsRef<str>>(&mut self, terminal: u32, args: &[S]) -> Run<Reply> {
-        self.type_line(terminal, command_line(args), BLOCK_US_MAX + self.rehearsal.work_us())
-            .await
-            .map(Reply::of)
+        let lines =
+            self.type_line(terminal, command_line(args), BLOCK_US_MAX + self.rehearsal.work_us()).await?;
+        Ok(Reply::of(lines, self.rehearsal.world.terminal_timed_out(terminal)))
     }
 
     /// Opens a new connection for a session if necessary, and sends `AUTH` and `SELECT`. Returns the failure

@@ -242,7 +242,7 @@ impl Console {
             self.replaced.push(SavedAnswer {
                 terminal,
                 answer: answer_in(world, terminal),
-                has_timed_out: has_timed_out(world, terminal),
+                has_timed_out: world.terminal_timed_out(terminal),
                 peer: peer_of(world, terminal),
             });
         }
@@ -323,7 +323,7 @@ impl Console {
         let Some(&(_, terminal)) = self.last.iter().find(|(own, _)| own == whom) else { return false };
         match self.replaced.iter().find(|saved| saved.terminal == terminal) {
             Some(saved) => saved.has_timed_out,
-            None => has_timed_out(world, terminal),
+            None => world.terminal_timed_out(terminal),
         }
     }
 
@@ -354,10 +354,6 @@ pub(super) fn peer_of(world: &World, terminal: u32) -> Option<NodeId> {
     let address = world.terminal_address(terminal)?;
     let (host, port) = address.rsplit_once(':')?;
     world.hosts.net.reach(host, port.parse().ok()?).map(NodeId)
-}
-
-fn has_timed_out(world: &World, terminal: u32) -> bool {
-    world.clients.terminal_of(ClientId(terminal)).is_some_and(|terminal| terminal.has_timed_out())
 }
 
 /// Returns the answer to a terminal's last line; `None` while it is waited for.

@@ -71,6 +71,17 @@ impl Explainer<'_> {
 
     /// Returns the first unmet condition for a failover of `master`, and a clause that describes it.
     pub fn failover_wait(&self, sentinel: NodeId, master: &MasterView) -> Option<(FailoverWait, String)> {
+        let (wait, mut clause) = self.failover_cause(sentinel, master)?;
+        let awaits_attempt = master.failover.is_none()
+            && matches!(wait, FailoverWait::Majority | FailoverWait::NoReplica | FailoverWait::Retry);
+        if awaits_attempt && master.next_try_in_ms != 0 {
+            clause += &format!("; its next attempt is in {}", seconds(master.next_try_in_ms));
+        }
+        Some((wait, clause))
+    }
+
+    /// As [`Self::failover_wait`], without the time until the Sentinel's next attempt.
+    pub fn failover_cause(&self, sentinel: NodeId, master: &MasterView) -> Option<(FailoverWait, String)> {
         // A Sentinel that is not running (`trouble_of` says why) waits for nothing.
         if self.trouble_of(sentinel).is_some() || !self.has_cause_to_fail_over(master) {
             return None;
@@ -136,10 +147,6 @@ impl Explainer<'_> {
         let name = self.hosts.name_at_place(&master.watched);
         let is_answering = master.silent_ms <= USUAL_SILENCE_MS && !self.is_blocked(sentinel, master);
         let down_after = format!("`down-after-milliseconds {}`", master.down_after_ms);
-        let next_attempt = match master.next_try_in_ms {
-            0 => String::new(),
-            left_ms => format!("; its next attempt is in {}", seconds(left_ms)),
-        };
 
         Some(if !master.is_subjectively_down && master.says_replica && is_answering {
             (
@@ -159,11 +166,11 @@ impl Explainer<'_> {
         } else if !master.is_objectively_down {
             (FailoverWait::Quorum, self.no_quorum(sentinel, master, &name))
         } else if reachable_count(master) < master.votes_needed {
-            (FailoverWait::Majority, self.no_majority(sentinel, master) + &next_attempt)
+            (FailoverWait::Majority, self.no_majority(sentinel, master))
         } else if !master.replicas.iter().any(|replica| replica.is_best) {
-            (FailoverWait::NoReplica, self.no_good_replica(sentinel, master) + &next_attempt)
+            (FailoverWait::NoReplica, self.no_good_replica(sentinel, master))
         } else if master.next_try_in_ms > 0 {
-            (FailoverWait::Retry, self.retry_delay_reason(sentinel, master) + &next_attempt)
+            (FailoverWait::Retry, self.retry_delay_reason(sentinel, master))
         } else {
             return None;
         })

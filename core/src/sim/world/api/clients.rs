@@ -139,6 +139,12 @@ impl World {
         self.clients.terminal_answer(ClientId(terminal))
     }
 
+    /// Returns true if a terminal has sent its last command, and given up waiting for the reply.
+    #[doc(hidden)]
+    pub fn terminal_timed_out(&self, terminal: u32) -> bool {
+        self.clients.terminal_of(ClientId(terminal)).is_some_and(|terminal| terminal.has_timed_out())
+    }
+
     /// A terminal's prompt, such as `10.0.0.1:7001> ` or `not connected> `.
     pub fn terminal_prompt(&self, terminal: u32) -> String {
         self.clients.terminal_prompt(ClientId(terminal))

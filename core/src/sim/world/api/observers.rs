@@ -313,6 +313,12 @@ impl World {
         self.explainer().failover_wait(NodeId(sentinel), master)
     }
 
+    /// As [`World::failover_wait`], without the time until the Sentinel's next attempt.
+    #[doc(hidden)]
+    pub fn failover_cause(&self, sentinel: u32, master: &MasterView) -> Option<(FailoverWait, String)> {
+        self.explainer().failover_cause(NodeId(sentinel), master)
+    }
+
     /// Returns what a node would reply now to the commands in `lines`, each a list of arguments. They run in
     /// order on one connection with all permissions. This never changes the run, and also works on a paused
     /// process.
