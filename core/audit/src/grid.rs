@@ -269,6 +269,7 @@ impl Grid {
     pub fn report(&self, evidence: &[Evidence]) -> Report {
         let errors: OrdSet<&String> = self.runs.values().filter_map(|run| run.as_ref().err()).collect();
         let errors = errors.into_iter().map(|why| format!("A run could not finish: {why}."));
+        let skipped: OrdSet<&String> = self.runs.values().flatten().flat_map(|run| &run.not_tried).collect();
         let (open, accepted_gaps): (Vec<Gap>, Vec<Gap>) =
             self.pod_gaps().into_iter().partition(|it| self.is_open(it));
         let accepted = accepted_gaps
@@ -289,7 +290,7 @@ impl Grid {
             targets: self.plan.targets.clone(),
             cells: (0..self.plan.cases.len()).map(|at| self.cell(at, evidence)).collect(),
             findings: evidence.iter().map(|it| self.finding(it)).collect(),
-            not_tried: errors.chain(self.plan.not_tried.iter().cloned()).collect(),
+            not_tried: errors.chain(self.plan.not_tried.iter().chain(skipped).cloned()).collect(),
             remarks: self.plan.remarks.iter().cloned().chain(accepted).collect(),
             gaps: open.into_iter().map(|gap| gap.text).collect(),
             ..Report::default()

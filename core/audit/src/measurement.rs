@@ -87,6 +87,8 @@ pub struct Measurement {
     pub start_us: u64,
     /// What the pods have done that is not simulated.
     pub gaps: Vec<Gap>,
+    /// The checks that apply but could not be made, each as a sentence for the report.
+    pub not_tried: Vec<String>,
     /// Which addresses new pods got, if the run has chosen that.
     pub addresses: Option<Addresses>,
     /// Its failure and its seed.

@@ -13,6 +13,7 @@ use crate::measurement::{Harm, Measurement, Symptom};
 use crate::probe::Session;
 use crate::purpose;
 use crate::trial::TICK_US;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::machine::{BYTES_MAX, MachineChange, MachinePart};
 use vitrine_core::sim::model::{FaultKind, Op};
@@ -37,8 +38,13 @@ const SAVED_PERCENT: u64 = 95;
 const WRITE_RATES: [u64; 5] = [500_000, 250_000, 100_000, 50_000, 10_000];
 /// How long that save is watched.
 const SAVE_US_MAX: u64 = 300 * SECOND_US;
-/// How long a full server's restart is watched, and how often.
-const RESTART_US_MAX: u64 = 900 * SECOND_US;
+/// How long a full server may save before it is killed.
+const SAVE_BEFORE_RESTART_US_MAX: u64 = 900 * SECOND_US;
+/// How long a killed container may take to start its server. The kubelet's longest back-off is 300 s.
+const START_US_MAX: u64 = 600 * SECOND_US;
+/// How long it may then take to load its data.
+const LOAD_US_MAX: u64 = 3_600 * SECOND_US;
+/// How often a restart is checked.
 const RESTART_POLL_US: u64 = SECOND_US;
 
 /// Returns the memory at which the OOM killer ends a node.
@@ -129,43 +135,123 @@ fn has_restarting_probe(world: &World, node: u32) -> bool {
     })
 }
 
-/// Fills a master almost to its `maxmemory`, and kills it. Returns the session if a probe then kills it again
-/// while it loads. Nothing is tried if the user has declared a size, because the other failures test that one.
-async fn restart_when_full(baseline: &Baseline, shard: &Shard) -> Step<Option<Session>> {
+/// The result of restarting a full server.
+enum Restart {
+    /// It has loaded its data.
+    Loaded,
+    /// A probe has killed it.
+    Killed(Box<Session>),
+    /// The check says nothing about the probe, for this reason.
+    NotTried(&'static str),
+}
+
+const OTHER_SYMPTOM: Restart = Restart::NotTried("filling or restarting it causes another problem first");
+
+/// Returns the members of a shard that a probe could kill while they load, one for each container of the
+/// manifest. There are none if the user has declared a size, because the other failures test that one.
+fn probed_members(world: &World, shard: &Shard) -> Vec<u32> {
+    // A replica without files loads its master's data instead.
+    let loads = |node: u32| node != shard.master || config_of(world, node).and_then(save_command).is_some();
+    let mut seen = OrdSet::new();
+    shard
+        .members()
+        .filter(|&node| !world.has_declared_size() && loads(node) && has_restarting_probe(world, node))
+        .filter(|&node| seen.insert(world.workload_of(node).map(|(workload, name)| (&workload.name, name))))
+        .collect()
+}
+
+fn has_liveness_kill(session: &Session) -> bool {
+    session.incidents.symptoms().iter().any(|it| it.cause == Cause::LivenessKill)
+}
+
+/// Advances while a condition holds, or until a probe kills a node. Returns false if `us_max` passes first.
+async fn wait_while(session: &mut Session, us_max: u64, condition: impl Fn(&World) -> bool) -> Step<bool> {
+    let until_us = session.lab.now_us() + us_max;
+    while condition(&session.lab.world) && !has_liveness_kill(session) {
+        if session.lab.now_us() >= until_us {
+            return Ok(false);
+        }
+        session.advance(RESTART_POLL_US).await?;
+    }
+    Ok(true)
+}
+
+/// Fills a shard almost to `allowed` bytes, kills one of its nodes, and watches that node load its data.
+///
+/// # Errors
+/// The load outlasts [`LOAD_US_MAX`]. A probe could still kill the node, so that must not pass.
+async fn restart_when_full(baseline: &Baseline, shard: &Shard, node: u32, allowed: u64) -> Step<Restart> {
     let before = baseline.world();
-    let node = shard.master;
-    let command = config_of(before, node).and_then(save_command);
-    let (Some(command), Some(allowed)) = (command, maxmemory(before, node)) else { return Ok(None) };
-    if before.has_declared_size() || !has_restarting_probe(before, node) {
-        return Ok(None);
-    }
+    let name = before.name_of_host(node);
+    let Some(command) = config_of(before, node).and_then(save_command) else {
+        return Ok(Restart::NotTried("it has no persistence, so it would load in a full sync"));
+    };
 
-    let mut session = nearly_full(baseline, node, allowed, 0).await?;
-
-    // The data must be on disk first.
+    // The save may fail or outlast the wait. What counts is whether the data returns, which is checked below.
+    let mut session = nearly_full(baseline, shard.master, allowed, 0).await?;
     session.lab.send(node, command.into()).await.ok();
-    let until_us = session.lab.now_us() + RESTART_US_MAX;
-    while session.lab.world.node_at(node).is_some_and(|it| it.snapshot_running())
-        && session.lab.now_us() < until_us
-    {
-        session.advance(RESTART_POLL_US).await?;
-    }
+    let is_saving = |world: &World| world.node_at(node).is_some_and(|it| it.snapshot_running());
+    wait_while(&mut session, SAVE_BEFORE_RESTART_US_MAX, is_saving).await?;
     if !session.incidents.symptoms().is_empty() {
-        return Ok(None);
+        return Ok(OTHER_SYMPTOM);
     }
 
-    session.lab.act(FaultKind::Kill { node: before.name_of_host(node).into() }.now())?;
-    let until_us = session.lab.now_us() + RESTART_US_MAX;
-    while session.lab.now_us() < until_us {
-        session.advance(RESTART_POLL_US).await?;
-        if session.incidents.symptoms().iter().any(|it| it.cause == Cause::LivenessKill) {
-            return Ok(Some(session));
-        }
-        if session.lab.world.node_at(node).is_some_and(|it| !it.status().loading) {
-            break;
-        }
+    session.lab.act(FaultKind::Kill { node: name.into() }.now())?;
+    if !wait_while(&mut session, START_US_MAX, |world| world.node_at(node).is_none()).await? {
+        return Ok(Restart::NotTried("it does not start again"));
     }
-    Ok(None)
+    let is_loading = |world: &World| world.node_at(node).is_some_and(|it| it.status().loading);
+    if !wait_while(&mut session, LOAD_US_MAX, is_loading).await? {
+        return Err(format!(
+            "{name} needs over an hour to load what `maxmemory` allows. Pass your real `--size`"
+        ));
+    }
+
+    let loaded = session.lab.world.memory_view(name).map_or(0, |it| it.data_bytes);
+    Ok(if has_liveness_kill(&session) {
+        Restart::Killed(Box::new(session))
+    } else if !session.incidents.symptoms().is_empty() {
+        OTHER_SYMPTOM
+    } else if loaded < allowed / 2 {
+        Restart::NotTried("it restarts without its data")
+    } else {
+        Restart::Loaded
+    })
+}
+
+/// The restarts of a full shard's members.
+#[derive(Default)]
+struct Restarts {
+    /// The first one that a probe has cut short.
+    failed: Option<Session>,
+    /// A sentence for each member that could not be tested.
+    not_tried: Vec<String>,
+}
+
+impl Restarts {
+    /// Restarts each member that has a probe. `is_healthy` is false if filling the shard has shown a problem.
+    async fn run(baseline: &Baseline, shard: &Shard, is_healthy: bool) -> Step<Restarts> {
+        let before = baseline.world();
+        let mut restarts = Restarts::default();
+        let Some(allowed) = maxmemory(before, shard.master) else { return Ok(restarts) };
+
+        for node in probed_members(before, shard) {
+            let restart = if is_healthy {
+                restart_when_full(baseline, shard, node, allowed).await?
+            } else {
+                OTHER_SYMPTOM
+            };
+            match restart {
+                Restart::Loaded => {}
+                Restart::Killed(session) => return Ok(Restarts { failed: Some(*session), ..restarts }),
+                Restart::NotTried(why) => restarts.not_tried.push(format!(
+                    "Whether the probes of {} let it load what `maxmemory` allows: {why}.",
+                    before.name_of_host(node)
+                )),
+            }
+        }
+        Ok(restarts)
+    }
 }
 
 /// A save that the OOM killer has ended.
@@ -232,7 +318,7 @@ pub async fn fill(baseline: &Baseline, case: &Case, options: &Options) -> Step<M
     let survived = session.incidents.symptoms().is_empty();
     let failed_save = if survived { FailedSave::find(baseline, shard).await? } else { None };
     let can_save = survived && failed_save.is_none();
-    let failed_restart = if can_save { restart_when_full(baseline, shard).await? } else { None };
+    let Restarts { failed: failed_restart, not_tried } = Restarts::run(baseline, shard, can_save).await?;
     let session = failed_save.as_ref().map(|it| &it.session).or(failed_restart.as_ref()).unwrap_or(&session);
 
     let world = &session.lab.world;
@@ -320,6 +406,7 @@ pub async fn fill(baseline: &Baseline, case: &Case, options: &Options) -> Step<M
         script: world.op_log().iter().skip(before.op_log().len()).cloned().collect(),
         start_us: baseline.start_us,
         gaps: crate::pods::runtime_gaps(world),
+        not_tried,
         ..Measurement::default()
     })
 }

@@ -639,3 +639,62 @@ fn definitions_of_custom_resources_do_not_count_towards_the_size_limit() {
     let schema = "---\napiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nspec: ";
     passes(&[("install.yaml", &(stateful_set("") + schema + &"x".repeat(5 << 20)))]);
 }
+
+/// Returns a server with a large claim, whose liveness probe on line 23 fails while it loads.
+fn with_strict_probe(arguments: &str, failures: u32) -> String {
+    stateful_set(arguments).replace("storage: 1Gi", "storage: 5Ti")
+        + &format!(
+            "        livenessProbe: {{failureThreshold: {failures}, \
+             exec: {{command: [sh, -c, 'redis-cli ping | grep -q PONG']}}}}\n"
+        )
+}
+
+/// Makes the objects of [`stateful_set`] those of a second server, named `copy`.
+fn as_copy(manifest: &str) -> String {
+    manifest
+        .replace("name: redis, namespace", "name: copy, namespace")
+        .replace("app: redis", "app: copy")
+        .replace("serviceName: redis", "serviceName: copy")
+}
+
+#[test]
+fn a_long_load_does_not_pass_unless_it_finishes() {
+    // 200 GB take over half an hour to load, and the probe runs every 10 s.
+    fails(&[("db.yaml", &with_strict_probe("--maxmemory, 200gb", 100))], "liveness-kill db.yaml:23");
+    passes(&[("db.yaml", &with_strict_probe("--maxmemory, 100gb", 200))]);
+
+    let endless = with_strict_probe("--maxmemory, 400gb", 400);
+    vitrine(repository(&[("db.yaml", &endless)]), "audit --seeds 1 --allow-missing")
+        .expect(2, "unknown[not-measured]")
+        .expect(2, "needs over an hour to load");
+}
+
+#[test]
+fn the_probe_of_a_replica_must_outlast_loading_too() {
+    let master = stateful_set("--maxmemory, 8gb").replace("storage: 1Gi", "storage: 50Gi");
+    let replica =
+        |failures| as_copy(&with_strict_probe("--maxmemory, 8gb, --replicaof, redis, '6379'", failures));
+    fails(&[("db.yaml", &master), ("copy.yaml", &replica(3))], "liveness-kill copy.yaml:23");
+    passes(&[("db.yaml", &master), ("copy.yaml", &replica(30))]);
+}
+
+#[test]
+fn a_restart_that_cannot_be_tested_is_listed_as_not_tried() {
+    let report = |manifest: &str, options: &str| {
+        let command = format!("audit --seeds 1 --no-fixes --verbose {options}");
+        let ran = vitrine(repository(&[("db.yaml", manifest)]), &command);
+        assert_eq!(ran.code, 0, "{ran:?}");
+        ran.stdout
+    };
+    let server = with_strict_probe("--maxmemory, 8gb", 30);
+    assert!(!report(&server, "").contains("Whether the probes"));
+
+    let limited = format!("{server}        resources: {{limits: {{memory: 4Gi}}}}\n");
+    assert!(report(&limited, "--accept oom-kill=x").contains("causes another problem first"));
+
+    let unmounted = server.replace("mountPath: /data", "mountPath: /other");
+    assert!(report(&unmounted, "--accept ephemeral-data=x").contains("it restarts without its data"));
+
+    let replica = as_copy(&server).replace("'yes', ", "'no', --save, '', --replicaof, redis, '6379', ");
+    assert!(report(&format!("{server}---\n{replica}"), "").contains("it has no persistence"));
+}
