@@ -698,3 +698,25 @@ fn a_restart_that_cannot_be_tested_is_listed_as_not_tried() {
     let replica = as_copy(&server).replace("'yes', ", "'no', --save, '', --replicaof, redis, '6379', ");
     assert!(report(&format!("{server}---\n{replica}"), "").contains("it has no persistence"));
 }
+
+/// Returns a NetworkPolicy whose line 6 admits only these ports.
+fn ingress_policy(ports: &str) -> String {
+    format!(
+        "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {{name: rules, namespace: shop}}\n\
+         spec:\n  podSelector: {{}}\n  ingress: [{{ports: [{ports}]}}]\n"
+    )
+}
+
+#[test]
+fn network_policies_must_allow_replication_in_a_cluster_that_is_only_planned() {
+    let is_blocked = |arguments: &str, ports: &str| {
+        let cluster = stateful_set(&format!("--cluster-enabled, 'yes', {arguments}"))
+            .replace("  serviceName:", "  replicas: 32\n  podManagementPolicy: Parallel\n  serviceName:");
+        let files = [("db.yaml", &*cluster), ("policy.yaml", &ingress_policy(ports))];
+        // The import finds this, and `--pairs` refuses so many nodes before their slow audit starts.
+        vitrine(repository(&files), "audit --pairs").stdout.contains("policy.yaml:6: error[unreachable-peer]")
+    };
+    assert!(is_blocked("", "{port: 16379}"));
+    assert!(is_blocked("--cluster-replica-no-failover, 'yes'", "{port: 16379}"));
+    assert!(!is_blocked("", "{port: 16379}, {port: 6379}"));
+}

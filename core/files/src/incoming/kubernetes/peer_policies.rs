@@ -10,6 +10,7 @@ use super::routes::{
 use super::workloads::{runs_servers, template};
 use crate::classes;
 use crate::incoming::remark::Remark;
+use crate::incoming::servers::{Role, Server};
 use std::net::IpAddr;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
@@ -38,8 +39,8 @@ struct Obstacle<'a> {
     text: String,
 }
 
-/// Returns a lint for each policy that blocks a connection between two pods.
-pub(super) fn check(draft: &Draft, world: &World) -> Vec<Gap> {
+/// Returns a lint for each policy that blocks a connection between two pods. `servers` has each node's role.
+pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap> {
     let all = &draft.provided;
     if !all.iter().any(|it| kind(&it.object) == "NetworkPolicy") {
         return Vec::new();
@@ -51,7 +52,8 @@ pub(super) fn check(draft: &Draft, world: &World) -> Vec<Gap> {
 
     let mut reported = OrdSet::new();
     let mut lints = Vec::new();
-    for link in [replication_links(world), bus_links(world), sentinel_links(world)].iter().flatten() {
+    for link in [replication_links(world, servers), bus_links(world), sentinel_links(world)].iter().flatten()
+    {
         let Some(Obstacle { policy, rules, text }) = obstacle(draft, world, link) else { continue };
         if reported.insert(policy) {
             let own =
@@ -64,7 +66,13 @@ pub(super) fn check(draft: &Draft, world: &World) -> Vec<Gap> {
 }
 
 /// Returns the connections that replicas need, now or after a failover.
-fn replication_links(world: &World) -> Vec<Link> {
+fn replication_links(world: &World, servers: &[Server]) -> Vec<Link> {
+    // A large cluster is only planned, so its replicas follow no master in the trial.
+    let master_of = |node: u32| match &servers[node as usize].role {
+        Role::ClusterReplicaOf(master) => world.node_index(master).unwrap_or(node),
+        _ => world.master_followed_by(node).unwrap_or(node),
+    };
+
     let mut links = Vec::new();
     for from in nodes(world) {
         let Some(server) = world.node_at(from) else { continue };
@@ -74,15 +82,14 @@ fn replication_links(world: &World) -> Vec<Link> {
 
         // Any member of a shard can become its master.
         let can_fail_over = server.cluster().is_some() || world.sentinels().next().is_some();
-        let master_of = |node: u32| world.master_followed_by(node).unwrap_or(node);
         for to in nodes(world).filter(|&to| can_fail_over && master_of(to) == master_of(from)) {
             let Some(config) = world.node_at(to).map(|it| it.config()) else { continue };
-            let can_be_promoted = if config.cluster_enabled {
-                !config.cluster_replica_no_failover
+            let can_be_master = if config.cluster_enabled {
+                !config.cluster_replica_no_failover || to == master_of(from)
             } else {
                 config.replica_priority > 0
             };
-            if can_be_promoted {
+            if can_be_master {
                 links.push(Link { from, to, port: config.port, needs_dns: false });
             }
         }

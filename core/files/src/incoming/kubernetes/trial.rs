@@ -304,7 +304,7 @@ pub(super) fn run(mut draft: Draft) -> Result<Servers, String> {
     servers.has_guessed_settings |= draft.is_guessed || own.has_guessed_settings;
     mistakes::check(&draft, &world, &mut servers);
     servers.lints.extend(applications::check(&draft, &world));
-    servers.lints.extend(peer_policies::check(&draft, &world));
+    servers.lints.extend(peer_policies::check(&draft, &world, &servers.nodes));
 
     // Gaps can quote scripts and logs, which may contain passwords.
     let secrets = Secrets::of(&world);
