@@ -62,6 +62,8 @@ pub const SHARED_NAME: GapClass = GapClass { id: "shared-name", impact: GapImpac
 pub const UNLOADED_MODULE: GapClass = GapClass { id: "unloaded-module", impact: GapImpact::Unknown };
 /// An address fails unless the application corrects it, which its files do not show.
 pub const UNCERTAIN_ADDRESS: GapClass = GapClass { id: "uncertain-address", impact: GapImpact::Unknown };
+/// A NetworkPolicy blocks a connection between nodes, unless a kustomization changes it or their labels.
+pub const UNCERTAIN_POLICY: GapClass = GapClass { id: "uncertain-policy", impact: GapImpact::Unknown };
 /// Only a part of the setup was opened.
 pub const PARTIAL_SETUP: GapClass = GapClass { id: "partial-setup", impact: GapImpact::Unknown };
 /// An operator's repairs are not simulated.
@@ -92,6 +94,7 @@ pub const LIKELY_ERRORS: &[&GapClass] = &[
     &SHARED_NAME,
     &UNLOADED_MODULE,
     &UNCERTAIN_ADDRESS,
+    &UNCERTAIN_POLICY,
 ];
 
 /// All classes of this module.
@@ -139,6 +142,7 @@ pub const ALL: &[&GapClass] = &[
     &SHARED_NAME,
     &UNLOADED_MODULE,
     &UNCERTAIN_ADDRESS,
+    &UNCERTAIN_POLICY,
     &PARTIAL_SETUP,
     &UNSIMULATED_OPERATOR,
     &REPLICA_DIFFERS,

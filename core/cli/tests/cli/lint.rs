@@ -720,3 +720,16 @@ fn network_policies_must_allow_replication_in_a_cluster_that_is_only_planned() {
     assert!(is_blocked("--cluster-replica-no-failover, 'yes'", "{port: 16379}"));
     assert!(!is_blocked("", "{port: 16379}, {port: 6379}"));
 }
+
+#[test]
+fn a_kustomization_does_not_excuse_a_policy_that_blocks_replication() {
+    let servers =
+        format!("{}---\n{}", stateful_set(""), as_copy(&stateful_set("--replicaof, redis, '6379'")));
+    let kustomization = ("kustomization.yaml", "resources: [db.yaml, policy.yaml]\n");
+    let blocking = ingress_policy("{port: 9121}");
+    let files = [("db.yaml", &*servers), ("policy.yaml", &blocking), kustomization];
+    check(&files, "--allow-missing", 2, &["uncertain-policy policy.yaml:6"]);
+    check(&files, "--accept uncertain-policy=x", 0, &["uncertain-policy policy.yaml:6"]);
+
+    passes(&[("db.yaml", &servers), ("policy.yaml", &ingress_policy("{port: 6379}")), kustomization]);
+}

@@ -46,9 +46,15 @@ pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap
         return Vec::new();
     }
 
-    // A kustomization may change the labels, and a network plugin's own policies can allow more.
-    let is_certain = !draft.is_kustomized && !has_plugin_policies(all);
-    let class = if is_certain { &classes::UNREACHABLE_PEER } else { &classes::UNCERTAIN_START };
+    let class = if has_plugin_policies(all) {
+        // A network plugin's own policies can allow more, and often exist to do so.
+        &classes::UNCERTAIN_START
+    } else if draft.is_kustomized {
+        // A kustomization could add a label that the policy admits, but few do.
+        &classes::UNCERTAIN_POLICY
+    } else {
+        &classes::UNREACHABLE_PEER
+    };
 
     let mut reported = OrdSet::new();
     let mut lints = Vec::new();
