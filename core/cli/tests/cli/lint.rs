@@ -733,3 +733,57 @@ fn a_kustomization_does_not_excuse_a_policy_that_blocks_replication() {
 
     passes(&[("db.yaml", &servers), ("policy.yaml", &ingress_policy("{port: 6379}")), kustomization]);
 }
+
+/// Returns the IDs of the errors that an application with these variables gets.
+fn errors_with(server: &str, variables: &str) -> String {
+    let files = [("db.yaml", server), ("app.yaml", &pod(variables))];
+    let ran = vitrine(repository(&files), "audit --seeds 1 --no-fixes --allow-missing");
+    let errors = ran.stdout.split("error[").skip(1).filter_map(|it| it.split(']').next());
+    let errors = Vec::from_iter(errors).join(" ");
+    assert_eq!(ran.code, i32::from(!errors.is_empty()), "{ran:?}");
+    errors
+}
+
+#[test]
+fn the_tls_port_of_a_pod_can_come_from_any_source() {
+    let arguments = "--appendonly, 'yes', ";
+    let from_map = stateful_set("")
+        .replace(arguments, "/conf/redis.conf")
+        .replace("/data}]", "/data}, {name: conf, mountPath: /conf}]")
+        + "      volumes: [{name: conf, configMap: {name: conf}}]\n---\napiVersion: v1\nkind: ConfigMap\n\
+           metadata: {name: conf, namespace: shop}\ndata: {redis.conf: \"port 0\\ntls-port 6379\"}\n";
+    let from_script =
+        stateful_set("").replace(arguments, "sh, -c, 'sleep 1; exec redis-server --port 0 --tls-port 6379'");
+    let from_variables = stateful_set("")
+        .replace("redis:7.2", "bitnamilegacy/redis:7.2")
+        .replace("mountPath: /data", "mountPath: /bitnami/redis/data")
+        .replace(
+            &format!("args: [{arguments}]"),
+            "env: [{name: ALLOW_EMPTY_PASSWORD, value: 'yes'}, {name: REDIS_TLS_ENABLED, value: 'yes'}, \
+             {name: REDIS_PORT_NUMBER, value: '0'}]",
+        )
+        + "      securityContext: {fsGroup: 1001}\n";
+    let without_secret = stateful_set("--port, '0', --tls-port, '6379', --tls-key-file, /tls/key")
+        .replace("/data}]", "/data}, {name: tls, mountPath: /tls}]")
+        + "      volumes: [{name: tls, secret: {secretName: tls}}]\n";
+
+    for server in [from_map, from_script, from_variables, without_secret] {
+        assert_eq!(errors_with(&server, "REDIS_URL: 'redis://redis'"), "app-tls", "{server}");
+        assert_eq!(errors_with(&server, "REDIS_URL: 'rediss://redis'"), "", "{server}");
+    }
+}
+
+#[test]
+fn the_port_of_a_pod_decides_whether_it_needs_tls() {
+    let headless = |arguments| stateful_set(arguments).replace("ports: [{port: 6379}]", "clusterIP: None");
+    let both = headless("--tls-port, '6380'");
+    assert_eq!(errors_with(&both, "REDIS_URL: 'redis://redis:6380'"), "app-tls");
+    assert_eq!(errors_with(&both, "REDIS_URL: 'rediss://redis:6379'"), "app-tls");
+    assert_eq!(errors_with(&both, "REDIS_URL: 'redis://redis:6379'"), "");
+    assert_eq!(errors_with(&both, "REDIS_URL: 'redis://redis:6380', REDIS_TLS: 'true'"), "");
+
+    let only_tls = headless("--port, '0', --tls-port, '6380'");
+    assert_eq!(errors_with(&only_tls, "REDIS_URL: 'redis://redis:6379'"), "app-address");
+    let with_proxy = only_tls + "      - {name: proxy, image: example/tunnel}\n";
+    assert_eq!(errors_with(&with_proxy, "REDIS_URL: 'redis://redis:6379'"), "");
+}

@@ -21,6 +21,7 @@ pub(super) use master_name::master_names;
 pub(super) use model::{
     Application, Endpoint, Failure, Link, OTHER_SERVERS, Platform, has_socket, ports_of, socket_alias,
 };
+pub(super) use session::check_tls;
 pub(super) use socket_mode::{SocketUsers, may_change_mode};
 
 use super::remark::Remark;

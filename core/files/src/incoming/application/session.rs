@@ -62,7 +62,7 @@ pub(super) fn run<P: Platform>(
         }
 
         steps.extend([
-            session.check_tls(),
+            check_tls(application, address, server),
             session.check_user_name(),
             session.log_in(),
             session.select(),
@@ -77,6 +77,28 @@ pub(super) fn run<P: Platform>(
 
     // Prefer a certain failure, even if an earlier step had an uncertain one.
     steps.into_iter().filter_map(Result::err).min_by_key(|it| !it.is_certain).map_or(Ok(()), Err)
+}
+
+/// Fails if only one side uses TLS. This step needs only the server's ports, and no simulated server.
+pub(in crate::incoming) fn check_tls<Id>(
+    application: &Application,
+    address: &Address<'_>,
+    server: &Endpoint<Id>,
+) -> Result<(), Failure> {
+    let Endpoint { name, port, conf, .. } = server;
+    let needs_tls = lines::value(conf, &["tls-port"]) == Some(port.to_string());
+    let failure = |text: String| Failure::new(&classes::APP_TLS, address.variable, &text);
+
+    if address.uses_tls && !needs_tls {
+        return Err(failure(format!(
+            "connects with TLS, but port {port} of {name} has none. Turn it off, or set `tls-port`."
+        )));
+    }
+    if needs_tls && !address.uses_tls && !application.may_enable_tls() {
+        let text = format!("connects without TLS, but port {port} of {name} requires it. Use `rediss://`.");
+        return Err(failure(text).certain_if(address.is_url));
+    }
+    Ok(())
 }
 
 impl<'a, P: Platform> Session<'a, P> {
@@ -160,25 +182,6 @@ impl<'a, P: Platform> Session<'a, P> {
         let Some(port) = port.as_ref().filter(|port| port.variable.is_quoted()) else { return Ok(()) };
         Err(Failure::new(&classes::UNCERTAIN_ADDRESS, port.variable, TEXT)
             .certain_if(port.value != DEFAULT_PORT))
-    }
-
-    /// Fails if only one side uses TLS.
-    fn check_tls(&self) -> Result<(), Failure> {
-        let Endpoint { name, port, .. } = self.server;
-        let needs_tls = self.setting("tls-port") == Some(port.to_string());
-        let failure = |text: String| Failure::new(&classes::APP_TLS, self.address.variable, &text);
-
-        if self.address.uses_tls && !needs_tls {
-            return Err(failure(format!(
-                "connects with TLS, but port {port} of {name} has none. Turn it off, or set `tls-port`."
-            )));
-        }
-        if needs_tls && !self.address.uses_tls && !self.application.may_enable_tls() {
-            let text =
-                format!("connects without TLS, but port {port} of {name} requires it. Use `rediss://`.");
-            return Err(failure(text).certain_if(self.address.is_url));
-        }
-        Ok(())
     }
 
     /// Fails if the application sends a user name to a release without ACL users.

@@ -12,7 +12,8 @@
 //! - `is_kustomized`: a kustomization may change namespaces and labels.
 //! - `is_guessed`: the import has a gap, such as a missing object, that may itself cause the failure.
 //!
-//! A server is an endpoint only if it `is_faithful`: it runs, and no gap may have changed its settings.
+//! A server is an endpoint only if it `is_faithful`: it runs, and no gap may have changed its settings. TLS is
+//! such a gap, so for a server with a `tls-port` only the way to it and the use of TLS are checked.
 
 use super::super::application::{
     self, Address, Application, Endpoint, Failure, Link, Platform, SocketUsers, Variable, ports_of,
@@ -27,6 +28,7 @@ use super::routes::{
 };
 use super::selection::PROXIES;
 use super::service_links::sets_redis_port;
+use super::tls::conf_with_tls;
 use super::workloads::{container_of, containers, is_server, runs_servers, template};
 use crate::classes;
 use crate::incoming::lines::{self, is_loopback};
@@ -202,10 +204,6 @@ impl Cluster<'_> {
             target = Some(text(&port["targetPort"])).filter(|it| !it.is_empty()).unwrap_or(target);
         }
 
-        if !from.may_enable_tls() {
-            nodes.iter().try_for_each(|&node| self.check_tls_only(address, node))?;
-        }
-
         let servers = Vec::from_iter(nodes.iter().filter_map(|&node| self.endpoint(node, &target)));
         // A Service that reaches no server may already have a gap of its own. And a port that no server has may
         // belong to a sidecar.
@@ -219,7 +217,20 @@ impl Cluster<'_> {
             return Err(Failure::of_port(address, &format!("the server does not listen there. {advice}")));
         }
         servers.iter().try_for_each(|server| self.check_policies(client, address, service, server))?;
-        Ok(servers)
+        self.usable_for_session(from, address, servers)
+    }
+
+    /// Returns the servers on which a session can be tried. For the others, it checks only the use of TLS.
+    fn usable_for_session(
+        &self,
+        from: &Application,
+        address: &Address<'_>,
+        servers: Vec<Endpoint<u32>>,
+    ) -> Endpoints {
+        let (faithful, others): (Vec<_>, Vec<_>) =
+            servers.into_iter().partition(|it| is_faithful(self.world, it.id));
+        others.iter().try_for_each(|server| application::check_tls(from, address, server))?;
+        Ok(faithful)
     }
 
     /// Returns whether the real pods have the names, labels and namespaces of the simulated ones.
@@ -242,7 +253,10 @@ impl Cluster<'_> {
         let is_alone = self.world.workload_of(node).is_some_and(|(workload, own)| {
             workload.template.containers.iter().all(|it| it.name == own || it.image.contains("exporter"))
         });
-        is_alone && is_faithful(self.world, node) && self.world.spec(node).program.holds_data()
+        let is_tls_only = |conf: String| lines::value(&conf, &["port"]).as_deref() == Some("0");
+        let has_known_ports =
+            is_faithful(self.world, node) || conf_with_tls(self.world, node).is_some_and(is_tls_only);
+        is_alone && has_known_ports && self.world.spec(node).program.holds_data()
     }
 
     /// Fails if a Service has no endpoints. `nodes` have its labels, in any namespace.
@@ -301,44 +315,17 @@ impl Cluster<'_> {
         Ok(())
     }
 
-    /// Fails if a URL without TLS leads to a server whose arguments turn its plain port off. The simulated
-    /// server has no TLS, so a session with it would succeed.
-    fn check_tls_only(&self, address: &Address<'_>, node: u32) -> Result<(), Failure> {
-        let Some((workload, container)) = container_of(self.world, node) else { return Ok(()) };
-        // A sidecar could accept the plain connection.
-        if workload
-            .template
-            .containers
-            .iter()
-            .any(|it| it.name != container.name && !it.image.contains("exporter"))
-        {
-            return Ok(());
-        }
-
-        let words = [&container.command[..], &container.args].concat();
-        let value_of =
-            |option: &str| words.windows(2).rfind(|pair| pair[0] == option).map(|pair| pair[1].as_str());
-
-        let is_tls_only =
-            value_of("--port") == Some("0") && value_of("--tls-port").is_some_and(|port| port != "0");
-        if !is_tls_only || !address.is_url || address.uses_tls {
-            return Ok(());
-        }
-        let text = format!(
-            "connects without TLS, but {} requires it. Use `rediss://`.",
-            self.world.name_of_host(node)
-        );
-        Err(Failure::new(&classes::APP_TLS, address.variable, &text))
-    }
-
     /// Returns a server if it listens on a port of its pod, which is given by name or number.
     fn endpoint(&self, node: u32, port: &str) -> Option<Endpoint<u32>> {
         let (workload, own) = self.world.workload_of(node)?;
         let container = workload.template.containers.iter().find(|it| it.name == own)?;
         let port = workload.template.port(port)?;
-        let conf = self.world.spec(node).conf.to_string();
+        let conf = match is_faithful(self.world, node) {
+            true => self.world.spec(node).conf.to_string(),
+            false => conf_with_tls(self.world, node)?,
+        };
         let has_placeholder = lines::value(&conf, &["requirepass"]).is_some_and(|it| is_placeholder(&it));
-        (is_faithful(self.world, node) && ports_of(&conf).contains(&port)).then(|| Endpoint {
+        ports_of(&conf).contains(&port).then(|| Endpoint {
             id: node,
             name: self.world.name_of_host(node).into(),
             port,
@@ -359,10 +346,8 @@ impl Platform for Cluster<'_> {
             let nodes = 0..self.world.deployment().nodes.len() as u32;
             let own =
                 nodes.filter(|&node| self.world.workload_of(node).is_some_and(|it| it.0.name == from.name));
-            return Ok(own
-                .filter_map(|node| self.endpoint(node, &address.port().to_string()))
-                .take(1)
-                .collect());
+            let servers = own.filter_map(|node| self.endpoint(node, &address.port().to_string()));
+            return self.usable_for_session(from, address, servers.take(1).collect());
         }
         if is_loopback(&address.host) {
             let is_proxy = |it: &Value| {

@@ -26,6 +26,7 @@ mod server_files;
 mod service_links;
 #[cfg(test)]
 mod tests;
+mod tls;
 mod trial;
 mod workloads;
 
