@@ -18,7 +18,7 @@ use vitrine_core::sim::World;
 use vitrine_core::sim::machine::{BYTES_MAX, MachineChange, MachinePart};
 use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_data::audit::{Options, Purpose};
-use vitrine_data::numbers::{bytes, time};
+use vitrine_data::numbers::{NBSP, bytes, time};
 use vitrine_data::{Level, SECOND_US};
 use vitrine_lab::layout::{Shard, config_of};
 use vitrine_lab::scale::{machine, size};
@@ -55,6 +55,15 @@ fn limit_bytes(world: &World, node: u32) -> Option<u64> {
 /// Returns the member of a shard with the least memory, and its limit.
 pub fn lowest_limit(world: &World, shard: &Shard) -> Option<(u32, u64)> {
     shard.members().filter_map(|node| Some((node, limit_bytes(world, node)?))).min_by_key(|it| it.1)
+}
+
+/// Formats a memory setting in the unit that it was probably written in: `512Mi` and `512mb` are 512 MiB.
+pub fn setting_text(size: u64) -> String {
+    let units = [(1 << 30, "GiB"), (1 << 20, "MiB")];
+    match units.into_iter().find(|&(unit, _)| size >= unit && size.is_multiple_of(unit)) {
+        Some((unit, name)) => format!("{}{NBSP}{name}", size / unit),
+        None => bytes(size),
+    }
 }
 
 fn maxmemory(world: &World, node: u32) -> Option<u64> {
@@ -339,11 +348,11 @@ pub async fn fill(baseline: &Baseline, case: &Case, options: &Options) -> Step<M
             continue;
         };
         let setting = maxmemory(before, shard.master)
-            .map_or("no `maxmemory`".into(), |it| format!("a `maxmemory` of {}", bytes(it)));
+            .map_or("no `maxmemory`".into(), |it| format!("a `maxmemory` of {}", setting_text(it)));
         if let Some(save) = &failed_save {
             symptom.why = format!(
                 "{name} has {setting}, which leaves too little of its memory limit of {} for a save. {}",
-                bytes(limit_bytes(before, shard.master).unwrap_or(limit)),
+                setting_text(limit_bytes(before, shard.master).unwrap_or(limit)),
                 save.describe()
             );
             continue;
@@ -351,7 +360,7 @@ pub async fn fill(baseline: &Baseline, case: &Case, options: &Options) -> Step<M
         symptom.why = format!(
             "{name} has {setting}, so the data grows until {} is killed at its memory limit of {}.",
             before.name_of_host(node),
-            bytes(limit)
+            setting_text(limit)
         );
         if (1..=limit).contains(&config.maxmemory) {
             symptom.why += &format!(" The process needs about {OVERHEAD_PERCENT}% more than `maxmemory`.");

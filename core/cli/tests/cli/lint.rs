@@ -787,3 +787,23 @@ fn the_port_of_a_pod_decides_whether_it_needs_tls() {
     let with_proxy = only_tls + "      - {name: proxy, image: example/tunnel}\n";
     assert_eq!(errors_with(&with_proxy, "REDIS_URL: 'redis://redis:6379'"), "");
 }
+
+#[test]
+fn an_oom_kill_points_at_the_limit_and_keeps_its_unit() {
+    let resources = "        resources:
+          requests:
+            memory: 512Mi
+          limits:
+            memory: 512Mi
+";
+    let server = stateful_set("") + resources;
+    vitrine(repository(&[("db.yaml", &server)]), "audit --seeds 1 --no-fixes")
+        .expect(1, "db.yaml:27: error[oom-kill]")
+        .expect(1, "memory limit of 512 MiB.");
+
+    let exporter = "containers:\n      - {name: metrics, image: oliver006/redis_exporter, resources: {limits: {memory: 64Mi}}}";
+    fails(&[("db.yaml", &server.replace("containers:", exporter))], "oom-kill db.yaml:28");
+
+    let deploy = "    deploy:\n      resources:\n        reservations: {memory: 64m}\n        limits: {memory: 512m}\n";
+    fails(&[("compose.yaml", &(with_variables(URL, "") + deploy))], "oom-kill compose.yaml:14");
+}

@@ -6,10 +6,11 @@
 
 use super::sources::{Origin, Sources};
 use crate::cause::Cause;
+use crate::memory::setting_text;
 use crate::remedy::text::yaml;
 use std::ops::Range;
 use vitrine_data::audit::{Finding, Location, Report};
-use vitrine_kubernetes::manifest::fields::{kind, name};
+use vitrine_kubernetes::manifest::fields::{kind, name, quantity};
 use vitrine_kubernetes::manifest::read_objects;
 
 /// A file, and a range of its lines.
@@ -34,7 +35,7 @@ fn keywords(cause: Cause) -> &'static [&'static str] {
         Cause::DurableEviction => &["maxmemory-policy"],
         Cause::SmallVolume => &["storage", "claimName"],
         Cause::NoRestart => &["restart"],
-        Cause::OomKill => &["maxmemory", "mem_limit", "memory"],
+        Cause::OomKill => &["maxmemory", "mem_limit"],
         _ => &[],
     }
 }
@@ -161,6 +162,41 @@ impl Sources {
         })
     }
 
+    /// Returns the file and the index of the line that has `memory` under `limits`. A pod can have one for
+    /// each container, so the size that the finding names is preferred.
+    fn memory_limit(&self, origin: &Origin, finding: &Finding) -> Option<(String, usize)> {
+        let mut definitions = self.definitions_of(origin);
+        // The last Compose file that has a setting decides it.
+        if origin.service.is_some() {
+            definitions.reverse();
+        }
+
+        let mut limits = Vec::new();
+        for (path, range) in definitions {
+            let mut is_in_limits = false;
+            for (at, line) in self.texts[path].lines().enumerate().take(range.end).skip(range.start) {
+                let code = line.split('#').next().unwrap_or_default();
+                let mut words =
+                    code.split(|c: char| !c.is_alphanumeric() && c != '.').filter(|it| !it.is_empty());
+                while let Some(word) = words.next() {
+                    match word {
+                        "limits" => is_in_limits = true,
+                        "requests" | "reservations" => is_in_limits = false,
+                        "memory" if is_in_limits => limits.push((path, at, words.next().unwrap_or_default())),
+                        _ => {}
+                    }
+                }
+            }
+        }
+
+        let is_named = |value: &str| {
+            let phrase = |size| format!("limit of {}", setting_text(size));
+            quantity(&value.into()).is_some_and(|size| finding.cause.contains(&phrase(size)))
+        };
+        let &(path, at, _) = limits.iter().find(|(_, _, value)| is_named(value)).or(limits.first())?;
+        Some((path.to_owned(), at))
+    }
+
     /// Returns the `selector` of the Service that a finding is about.
     fn selector_location(&self, finding: &Finding) -> Option<Location> {
         self.definitions.iter().find_map(|path| {
@@ -221,7 +257,13 @@ impl Sources {
 
         let quoted = finding.cause.split('`').skip(1).step_by(2).filter_map(|it| it.split([' ', ':']).next());
         let known = Cause::with_id(&finding.id).map(keywords).unwrap_or_default();
-        let found = known.iter().copied().chain(quoted.filter(|it| !it.is_empty())).find_map(search);
+        let is_about_memory = finding.id == Cause::OomKill.id();
+        let found = known
+            .iter()
+            .copied()
+            .find_map(search)
+            .or_else(|| is_about_memory.then(|| self.memory_limit(origin, finding)).flatten())
+            .or_else(|| quoted.filter(|it| !it.is_empty()).find_map(search));
 
         let definition = definitions.first().map(|(path, lines)| (path.to_string(), lines.start));
         let (file, line) =
