@@ -23,14 +23,20 @@ pub fn deleted_files(trial: &Trial, node: u32) -> Option<String> {
     let is_for_data =
         |it: &Mount| !it.is_read_only && ![".conf", ".acl", ".sh"].iter().any(|end| it.target.ends_with(end));
     let others = container.mounts.iter().filter(|it| is_persistent(it) && is_for_data(it));
-    let others: Vec<String> = others.map(|it| format!("`{}`", it.target)).collect();
-    let missed = match others.len() {
-        0 => String::new(),
-        1 => format!(". The mount at {} does not cover it", others[0]),
-        _ => format!(". The mounts at {} do not cover it", names(&others)),
-    };
+    let missed = missed_mounts(others.map(|it| it.target.as_str()));
     let path = if is_within(&file, folder) { folder } else { &file };
     Some(format!("`{path}` in the {} container is {place}{missed}", lab.name(node)))
+}
+
+/// Returns a sentence on the persistent mounts that do not hold the data. It starts with the full stop of the
+/// previous sentence, and is empty without such mounts.
+pub fn missed_mounts<'a>(paths: impl Iterator<Item = &'a str>) -> String {
+    let paths = Vec::from_iter(paths.map(|path| format!("`{path}`")));
+    match &paths[..] {
+        [] => String::new(),
+        [path] => format!(". The mount at {path} does not cover it"),
+        _ => format!(". The mounts at {} do not cover it", names(&paths)),
+    }
 }
 
 /// Returns the master of a shard and its grace period, if the run has killed it because SIGTERM does not reach it.

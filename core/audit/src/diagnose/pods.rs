@@ -141,7 +141,15 @@ fn deleted_files(trial: &Trial, node: u32) -> Option<String> {
         }
         _ => return None,
     };
-    Some(format!("`{folder}` of {} is {place}", world.name_of_host(node)))
+
+    // A claim elsewhere was probably meant for the data.
+    let (workload, container) = container_of(before, node)?;
+    let claims = container.mounts.iter().filter(|mount| {
+        let source = workload.template.volume(&mount.volume).map(|it| &it.source);
+        !mount.is_read_only && matches!(source, Some(Source::Claim(_) | Source::ClaimTemplate))
+    });
+    let missed = containers::missed_mounts(claims.map(|it| it.path.as_str()));
+    Some(format!("`{folder}` of {} is {place}{missed}", world.name_of_host(node)))
 }
 
 /// Reports a master whose data files were deleted with its pod or container.

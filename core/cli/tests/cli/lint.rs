@@ -807,3 +807,11 @@ fn an_oom_kill_points_at_the_limit_and_keeps_its_unit() {
     let deploy = "    deploy:\n      resources:\n        reservations: {memory: 64m}\n        limits: {memory: 512m}\n";
     fails(&[("compose.yaml", &(with_variables(URL, "") + deploy))], "oom-kill compose.yaml:14");
 }
+
+#[test]
+fn lost_data_names_a_claim_at_the_wrong_path() {
+    let server = stateful_set("").replace("mountPath: /data", "mountPath: /var/lib/redis");
+    vitrine(repository(&[("db.yaml", &server)]), "audit --seeds 1 --no-fixes")
+        .expect(1, "error[ephemeral-data]")
+        .expect(1, "The mount at `/var/lib/redis` does not cover it.");
+}
