@@ -10,6 +10,7 @@ use crate::cause::Cause;
 use crate::directives::save_command;
 use crate::lab::Step;
 use crate::measurement::{Harm, Measurement, Symptom};
+use crate::pods::container_of;
 use crate::probe::Session;
 use crate::purpose;
 use crate::trial::TICK_US;
@@ -136,10 +137,8 @@ async fn save_when_full(baseline: &Baseline, shard: &Shard, write_rate: u64) -> 
 
 /// Returns true if the kubelet restarts a node's container when a probe fails.
 fn has_restarting_probe(world: &World, node: u32) -> bool {
-    let Some((workload, name)) = world.workload_of(node) else { return false };
-    let container = workload.template.containers.iter().find(|it| it.name == name);
-    container.is_some_and(|it| {
-        let [startup, liveness, _] = &it.probes;
+    container_of(world, node).is_some_and(|(_, container)| {
+        let [startup, liveness, _] = &container.probes;
         startup.is_some() || liveness.is_some()
     })
 }
