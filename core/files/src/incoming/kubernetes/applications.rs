@@ -23,8 +23,8 @@ use super::environment::{Environment, is_placeholder};
 use super::fidelity::is_faithful;
 use super::permissions::{run_as_user, server_user};
 use super::routes::{
-    EGRESS, INGRESS, Peer, TargetPort, blocking_policy, dns_blocking_policy, has_plugin_policies, is_tcp,
-    may_be_in, may_share_namespace, namespace, nodes_behind, pod_labels, selects,
+    Block, Peer, TargetPort, find_block, has_plugin_policies, is_tcp, may_be_in, may_share_namespace,
+    namespace, nodes_behind, pod_labels, selects,
 };
 use super::selection::PROXIES;
 use super::service_links::sets_redis_port;
@@ -297,22 +297,18 @@ impl Cluster<'_> {
         let target = Peer { namespace: namespace(service), labels: &pod.labels };
         let is_certain = !self.draft.is_kustomized && !has_plugin_policies(all);
 
-        for (direction, pod, other) in [(INGRESS, &target, &source), (EGRESS, &source, &target)] {
-            if let Some(policy) = blocking_policy(all, &direction, pod, other, &port) {
-                let why = format!(
-                    "but the NetworkPolicy `{policy}` blocks the connection. Add an `{}` rule for it.",
-                    direction.rules
-                );
-                return Err(Failure::of_host(address, &why).certain_if(is_certain));
+        let why = match find_block(all, &source, &target, &port, true) {
+            None => return Ok(()),
+            Some(Block { policy, is_dns: true, .. }) => {
+                format!("but the NetworkPolicy `{policy}` blocks DNS. Add an `egress` rule for UDP port 53.")
             }
-        }
-
-        if let Some(policy) = dns_blocking_policy(all, &source) {
-            let why =
-                format!("but the NetworkPolicy `{policy}` blocks DNS. Add an `egress` rule for UDP port 53.");
-            return Err(Failure::of_host(address, &why).certain_if(is_certain));
-        }
-        Ok(())
+            Some(Block { policy, rules, .. }) => {
+                format!(
+                    "but the NetworkPolicy `{policy}` blocks the connection. Add an `{rules}` rule for it."
+                )
+            }
+        };
+        Err(Failure::of_host(address, &why).certain_if(is_certain))
     }
 
     /// Returns a server if it listens on a port of its pod, which is given by name or number.

@@ -4,9 +4,7 @@
 //! this module compares them with the policies.
 
 use super::draft::Draft;
-use super::routes::{
-    EGRESS, INGRESS, Peer, TargetPort, blocking_policy, dns_blocking_policy, has_plugin_policies, namespace,
-};
+use super::routes::{Block, Peer, TargetPort, find_block, has_plugin_policies, namespace};
 use super::workloads::{runs_servers, template};
 use crate::classes;
 use crate::incoming::remark::Remark;
@@ -30,15 +28,6 @@ struct Link {
     needs_dns: bool,
 }
 
-/// A NetworkPolicy that blocks a connection.
-struct Obstacle<'a> {
-    policy: &'a str,
-    /// The field that lacks a rule: `ingress` or `egress`.
-    rules: &'static str,
-    /// The finding's message.
-    text: String,
-}
-
 /// Returns a lint for each policy that blocks a connection between two pods. `servers` has each node's role.
 pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap> {
     let all = &draft.provided;
@@ -60,7 +49,7 @@ pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap
     let mut lints = Vec::new();
     for link in [replication_links(world, servers), bus_links(world), sentinel_links(world)].iter().flatten()
     {
-        let Some(Obstacle { policy, rules, text }) = obstacle(draft, world, link) else { continue };
+        let Some((Block { policy, rules, .. }, text)) = obstacle(draft, world, link) else { continue };
         if reported.insert(policy) {
             let own =
                 all.iter().filter(|it| kind(&it.object) == "NetworkPolicy" && name(&it.object) == policy);
@@ -155,8 +144,8 @@ fn is_name(host: &str) -> bool {
     host.trim_matches('"').parse::<IpAddr>().is_err()
 }
 
-/// Returns the policy that blocks a connection, if there is one.
-fn obstacle<'a>(draft: &'a Draft, world: &World, link: &Link) -> Option<Obstacle<'a>> {
+/// Returns the policy that blocks a connection, and the finding's message.
+fn obstacle<'a>(draft: &'a Draft, world: &World, link: &Link) -> Option<(Block<'a>, String)> {
     let from_pod = world.pod_of(link.from)?;
     let to_pod = world.pod_of(link.to)?;
     let from_workload = workload_of(draft, world, link.from)?;
@@ -171,22 +160,21 @@ fn obstacle<'a>(draft: &'a Draft, world: &World, link: &Link) -> Option<Obstacle
     let source = Peer { namespace: namespace(from_workload), labels: &from_pod.labels };
     let target = Peer { namespace: namespace(to_workload), labels: &to_pod.labels };
     let port = TargetPort { number: link.port, pod: &world.workload_of(link.to)?.0.template };
-    for (direction, pod, other) in [(INGRESS, &target, &source), (EGRESS, &source, &target)] {
-        if let Some(policy) = blocking_policy(&draft.provided, &direction, pod, other, &port) {
-            let text = format!(
-                "The NetworkPolicy `{policy}` keeps {} from reaching port {} of {}. Add an `{}` rule for it.",
-                from_pod.name, link.port, to_pod.name, direction.rules
-            );
-            return Some(Obstacle { policy, rules: direction.rules, text });
-        }
-    }
+    let block = find_block(&draft.provided, &source, &target, &port, link.needs_dns)?;
 
-    let policy = dns_blocking_policy(&draft.provided, &source).filter(|_| link.needs_dns)?;
-    let text = format!(
-        "The NetworkPolicy `{policy}` blocks DNS, so {} cannot find {}. Add an `egress` rule for UDP port 53.",
-        from_pod.name, to_pod.name
-    );
-    Some(Obstacle { policy, rules: EGRESS.rules, text })
+    let Block { policy, rules, is_dns } = block;
+    let text = if is_dns {
+        format!(
+            "The NetworkPolicy `{policy}` blocks DNS, so {} cannot find {}. Add an `egress` rule for UDP port 53.",
+            from_pod.name, to_pod.name
+        )
+    } else {
+        format!(
+            "The NetworkPolicy `{policy}` keeps {} from reaching port {} of {}. Add an `{rules}` rule for it.",
+            from_pod.name, link.port, to_pod.name
+        )
+    };
+    Some((block, text))
 }
 
 fn workload_of<'a>(draft: &'a Draft, world: &World, node: u32) -> Option<&'a Value> {

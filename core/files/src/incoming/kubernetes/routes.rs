@@ -50,17 +50,17 @@ pub(super) struct TargetPort<'a> {
 }
 
 /// The field names that a NetworkPolicy uses for one direction of traffic.
-pub(super) struct Direction {
+struct Direction {
     policy_type: &'static str,
-    pub rules: &'static str,
+    rules: &'static str,
     peers: &'static str,
     /// Whether a policy without `policyTypes` covers this direction even if it has no rules for it.
     is_default: bool,
 }
 
-pub(super) const INGRESS: Direction =
+const INGRESS: Direction =
     Direction { policy_type: "Ingress", rules: "ingress", peers: "from", is_default: true };
-pub(super) const EGRESS: Direction =
+const EGRESS: Direction =
     Direction { policy_type: "Egress", rules: "egress", peers: "to", is_default: false };
 
 pub(super) fn is_tcp(port: &Value) -> bool {
@@ -99,11 +99,38 @@ pub(super) fn has_plugin_policies(all: &[Document]) -> bool {
     })
 }
 
+/// A NetworkPolicy that blocks a connection.
+pub(super) struct Block<'a> {
+    pub policy: &'a str,
+    /// The field that lacks a rule: `ingress` or `egress`.
+    pub rules: &'static str,
+    /// It blocks the DNS lookup, and not the connection itself.
+    pub is_dns: bool,
+}
+
+/// Returns the first policy that blocks a connection: the target's ingress, the source's egress, or the
+/// source's DNS lookup if it needs one.
+pub(super) fn find_block<'a>(
+    all: &'a [Document],
+    source: &Peer<'_>,
+    target: &Peer<'_>,
+    port: &TargetPort<'_>,
+    needs_dns: bool,
+) -> Option<Block<'a>> {
+    for (direction, pod, other) in [(INGRESS, target, source), (EGRESS, source, target)] {
+        if let Some(policy) = blocking_policy(all, &direction, pod, other, port) {
+            return Some(Block { policy, rules: direction.rules, is_dns: false });
+        }
+    }
+    let policy = dns_blocking_policy(all, source).filter(|_| needs_dns)?;
+    Some(Block { policy, rules: EGRESS.rules, is_dns: true })
+}
+
 /// Returns the name of a NetworkPolicy that keeps a pod from reaching the cluster's DNS servers.
 ///
 /// Their labels and their namespace vary between clusters. So any rule counts that allows a DNS port
 /// outside of the pod's own namespace.
-pub(super) fn dns_blocking_policy<'a>(all: &'a [Document], pod: &Peer<'_>) -> Option<&'a str> {
+fn dns_blocking_policy<'a>(all: &'a [Document], pod: &Peer<'_>) -> Option<&'a str> {
     let may_be_dns_server = |peer: &Value| {
         peer["namespaceSelector"].is_object() || peer["ipBlock"].is_object() || pod.namespace == "kube-system"
     };
@@ -126,7 +153,7 @@ pub(super) fn dns_blocking_policy<'a>(all: &'a [Document], pod: &Peer<'_>) -> Op
 
 /// Returns the name of a NetworkPolicy that isolates a pod, unless any policy may allow its connection with `other`
 /// (<https://kubernetes.io/docs/concepts/services-networking/network-policies/>).
-pub(super) fn blocking_policy<'a>(
+fn blocking_policy<'a>(
     all: &'a [Document],
     direction: &Direction,
     pod: &Peer<'_>,
