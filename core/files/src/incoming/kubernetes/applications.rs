@@ -29,7 +29,7 @@ use super::routes::{
 use super::selection::PROXIES;
 use super::service_links::sets_redis_port;
 use super::tls::conf_with_tls;
-use super::workloads::{container_of, containers, is_server, runs_servers, template};
+use super::workloads::{command_line, container_of, containers, is_server, runs_servers, template};
 use crate::classes;
 use crate::incoming::lines::{self, is_loopback};
 use crate::path::is_within;
@@ -55,12 +55,6 @@ struct ServiceName<'a> {
     pod: Option<&'a str>,
     service: &'a str,
     namespace: Option<&'a str>,
-}
-
-/// Returns a container's `command` and `args` as one line.
-fn command_line(container: &Value) -> String {
-    let words = items(&container["command"]).iter().chain(items(&container["args"]));
-    Vec::from_iter(words.map(text)).join(" ")
 }
 
 /// Tests the connection of each container that is not a server, and returns the lints.

@@ -48,8 +48,17 @@ pub(super) fn containers(object: &Value) -> &[Value] {
     items(&template(object)["spec"]["containers"])
 }
 
+/// Returns a container's `command` and `args` as one line.
+pub(super) fn command_line(container: &Value) -> String {
+    // Kubernetes rejects a string in place of a list. To report that, its server must still be recognized.
+    let words = [&container["command"], &container["args"]]
+        .into_iter()
+        .flat_map(|field| if field.is_string() { std::slice::from_ref(field) } else { items(field) });
+    Vec::from_iter(words.map(text)).join(" ")
+}
+
 fn names_server(container: &Value) -> bool {
-    let command = format!("{}{}", container["command"], container["args"]);
+    let command = command_line(container);
     let is_program = |(at, name): (usize, &str)| {
         // A Service can have the same name, as in `redis://redis-server:6379`.
         let is_in_url = command[..at].ends_with("://") || command[..at].ends_with('@');
@@ -65,7 +74,7 @@ fn names_server(container: &Value) -> bool {
 /// Returns true for a pod that runs redis-cli before it starts, and then no script that could start a server.
 pub(super) fn only_waits_for_server(object: &Value) -> bool {
     let mentions = |container: &Value, words: &[&str]| {
-        let command = format!("{}{}", container["command"], container["args"]);
+        let command = command_line(container);
         words.iter().any(|word| command.contains(word))
     };
     let init_containers = items(&template(object)["spec"]["initContainers"]);
