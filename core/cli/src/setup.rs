@@ -79,8 +79,8 @@ pub enum StartError {
     VersionForPods(#[from] VersionForPods),
     #[error("{reason}")]
     InvalidScenario { reason: String },
-    #[error("{reason}")]
-    InvalidSavedCluster { reason: String },
+    #[error(transparent)]
+    InvalidSavedCluster(begin::OpenBackupError),
     /// The simulator rejects the deployment, or an operation that prepares it.
     #[error("{reason}")]
     Rejected { reason: String },
@@ -531,9 +531,8 @@ impl Setup {
                 play(&scenario)
             }
             Blueprint::SavedCluster(text) => {
-                let engine = Engine::open_backup(text);
-                let world =
-                    engine.map_err(|reason| StartError::InvalidSavedCluster { reason })?.world().clone();
+                let engine = Engine::open_backup(text).map_err(StartError::InvalidSavedCluster)?;
+                let world = engine.world().clone();
                 check_size(world.setup().nodes.len(), self.audit.as_ref())?;
                 limits::check_nodes(world.setup().nodes.iter().map(|node| node.conf.as_str()), 0)?;
                 start(world)

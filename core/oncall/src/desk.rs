@@ -6,6 +6,7 @@
 
 use crate::class;
 use crate::shift::Shift;
+use serde::Serialize;
 use std::collections::VecDeque;
 use vitrine_core::sim::World;
 use vitrine_lab::task::Task;
@@ -29,11 +30,15 @@ pub struct Desk {
     waiting: VecDeque<(u32, Request)>,
 }
 
+fn encoded(response: &impl Serialize) -> Response {
+    to_bytes(response).map_err(|error| error.to_string())
+}
+
 async fn respond(open_shift: &mut Option<Box<Shift>>, request: Request) -> Response {
     match request {
         Request::Open(attempt) => {
             *open_shift = None;
-            to_bytes(&open_shift.insert(Box::new(Shift::open(attempt).await?)).screen())
+            encoded(&open_shift.insert(Box::new(Shift::open(attempt).await?)).screen())
         }
         Request::Perform(lines) => {
             let shift = open_shift.as_mut().ok_or(NONE_OPEN)?;
@@ -43,15 +48,15 @@ async fn respond(open_shift: &mut Option<Box<Shift>>, request: Request) -> Respo
                     shift.perform(line).await?;
                 }
             }
-            to_bytes(&shift.screen())
+            encoded(&shift.screen())
         }
-        Request::Host(name) => to_bytes(&open_shift.as_ref().ok_or(NONE_OPEN)?.host(&name)?),
-        Request::Debrief => to_bytes(&open_shift.as_mut().ok_or(NONE_OPEN)?.debrief().await?),
-        Request::Replay(attempt) => to_bytes(&class::replay(attempt).await),
-        Request::FromFinding(report, finding_index) => {
-            to_bytes(&crate::finding::incident_of(&report, finding_index).await?)
-        }
-        Request::Close => to_bytes(&()),
+        Request::Host(name) => encoded(&open_shift.as_ref().ok_or(NONE_OPEN)?.host(&name)?),
+        Request::Debrief => encoded(&open_shift.as_mut().ok_or(NONE_OPEN)?.debrief().await?),
+        Request::Replay(attempt) => encoded(&class::replay(attempt).await),
+        Request::FromFinding(report, finding_index) => encoded(
+            &crate::finding::incident_of(&report, finding_index).await.map_err(|error| error.to_string())?,
+        ),
+        Request::Close => encoded(&()),
     }
 }
 
@@ -61,7 +66,7 @@ impl Desk {
     pub fn request(&mut self, id: u32, bytes: &[u8]) -> Vec<(u32, Response)> {
         let mut canceled = Vec::new();
         match from_bytes(bytes) {
-            Err(why) => return vec![(id, Err(why))],
+            Err(error) => return vec![(id, Err(error.to_string()))],
             Ok(request) => {
                 if request == Request::Close {
                     let Desk { task, waiting, .. } = std::mem::take(self);

@@ -4,7 +4,7 @@ use vitrine_audit::Audit;
 use vitrine_core::sim::language::Scenario;
 use vitrine_data::audit::{Options, Report};
 use vitrine_lab::task::finish;
-use vitrine_oncall::finding::incident_of;
+use vitrine_oncall::finding::{IncidentError, incident_of};
 use vitrine_oncall::shift::Shift;
 use vitrine_protocol::on_call::attempt::{Attempt, RESOLVE};
 use vitrine_protocol::on_call::incident::Incident;
@@ -17,7 +17,7 @@ fn audit(setup: &str, limits: Options) -> Report {
     audit.report()
 }
 
-fn incident(report: &Report, id: &str) -> Result<String, String> {
+fn incident(report: &Report, id: &str) -> Result<String, IncidentError> {
     finish(incident_of(report, report.findings.iter().position(|it| it.id == id).expect(id)))
 }
 
@@ -66,7 +66,7 @@ fn a_failure_that_ends_by_itself_is_no_incident() {
     let report =
         audit("nodes db\nconf db \"appendonly yes\"\nsupervise db restart always", Options::default());
     let refusals = (0..=report.findings.len()).filter_map(|at| finish(incident_of(&report, at)).err());
-    let refusals: Vec<String> = refusals.collect();
+    let refusals: Vec<String> = refusals.map(|error| error.to_string()).collect();
     assert!(refusals[0].starts_with("The setup recovers without help"), "{refusals:?}");
     assert!(refusals.last().unwrap().contains("no such finding"));
 }

@@ -40,16 +40,27 @@ pub static SETTINGS: [Setting; 9] = [
     Setting { name: "quorum", scope: Scope::Sentinels, values: &["1", "2", "3"] },
 ];
 
+/// Why a control is invalid.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ControlError {
+    #[error("A figure has no control for `{name}`.")]
+    UnknownSetting { name: String },
+    #[error("`{}` cannot be `{value}`. Try {}.", .setting.name, .setting.values.join(", "))]
+    InvalidValue { setting: &'static Setting, value: String },
+    #[error("A control needs 2 to {VALUES_MAX} different values, separated by commas.")]
+    ValueCount,
+}
+
 impl Setting {
     /// Finds a setting by its name.
     ///
     /// # Errors
     /// No control can change it.
-    pub fn named(name: &str) -> Result<&'static Setting, String> {
+    pub fn named(name: &str) -> Result<&'static Setting, ControlError> {
         SETTINGS
             .iter()
             .find(|it| it.name == name)
-            .ok_or_else(|| format!("A figure has no control for `{name}`."))
+            .ok_or_else(|| ControlError::UnknownSetting { name: name.to_owned() })
     }
 
     fn accepts(&self, value: &str) -> bool {
@@ -71,14 +82,14 @@ impl Control {
     ///
     /// # Errors
     /// The setting is unknown, or the values do not suit it.
-    pub fn parse(text: &str) -> Result<Control, String> {
+    pub fn parse(text: &str) -> Result<Control, ControlError> {
         let (name, list) = text.split_once(':').unwrap_or((text, ""));
         let setting = Setting::named(name)?;
 
         let mut values: Vec<String> = Vec::new();
         for value in list.split([',', ' ']).filter(|value| !value.is_empty()) {
             if !setting.accepts(value) {
-                return Err(format!("`{name}` cannot be `{value}`. Try {}.", setting.values.join(", ")));
+                return Err(ControlError::InvalidValue { setting, value: value.to_owned() });
             }
             if !values.iter().any(|it| it == value) {
                 values.push(value.to_owned());
@@ -86,7 +97,7 @@ impl Control {
         }
 
         if !(2..=VALUES_MAX).contains(&values.len()) {
-            return Err(format!("A control needs 2 to {VALUES_MAX} different values, separated by commas."));
+            return Err(ControlError::ValueCount);
         }
         Ok(Control { name: name.to_owned(), values })
     }

@@ -8,23 +8,31 @@
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+/// Why a message cannot be serialized or deserialized.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum WireError {
+    #[error(transparent)]
+    Encoding(#[from] postcard::Error),
+    #[error("{count} trailing bytes after the message")]
+    TrailingBytes { count: usize },
+}
+
 /// Serializes a message.
 ///
 /// # Errors
 /// Never fails for the protocol's types, because all of them know their lengths.
-pub fn to_bytes(message: &impl Serialize) -> Result<Vec<u8>, String> {
-    postcard::to_allocvec(message).map_err(|error| error.to_string())
+pub fn to_bytes(message: &impl Serialize) -> Result<Vec<u8>, WireError> {
+    Ok(postcard::to_allocvec(message)?)
 }
 
 /// Deserializes a message.
 ///
 /// # Errors
 /// The bytes are not exactly one valid message.
-pub fn from_bytes<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
-    match postcard::take_from_bytes(bytes) {
-        Ok((message, [])) => Ok(message),
-        Ok((_, rest)) => Err(format!("{} trailing bytes after the message", rest.len())),
-        Err(error) => Err(error.to_string()),
+pub fn from_bytes<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, WireError> {
+    match postcard::take_from_bytes(bytes)? {
+        (message, []) => Ok(message),
+        (_, rest) => Err(WireError::TrailingBytes { count: rest.len() }),
     }
 }
 

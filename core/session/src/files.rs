@@ -12,6 +12,7 @@
 
 use crate::device;
 use crate::engine::Engine;
+use crate::engine::begin::{OpenBackupError, OpenError, RestoreError};
 use crate::memory::Memory;
 use crate::storage::backup;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
@@ -29,12 +30,33 @@ use vitrine_protocol::files::{
 use vitrine_protocol::model::Claim;
 use vitrine_protocol::shared::words;
 
-/// The error for an import whose files were discarded.
-pub const GONE: &str = "These files are no longer available. Drop them again.";
 /// The maximum number of files listed.
 const FILES_SHOWN_MAX: usize = 200;
 /// How many of the biggest keys are shown.
 const BIGGEST_SHOWN: usize = 5;
+
+/// Why files cannot be opened, or added to a world.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ImportError {
+    /// The files were discarded.
+    #[error("These files are no longer available. Drop them again.")]
+    Gone,
+    /// The importer cannot use them.
+    #[error("{problem}")]
+    Unusable { problem: Problem },
+    #[error(transparent)]
+    SavedCluster(#[from] OpenBackupError),
+    #[error(transparent)]
+    Scenario(#[from] OpenError),
+    #[error(transparent)]
+    Restore(#[from] RestoreError),
+}
+
+impl From<Problem> for ImportError {
+    fn from(problem: Problem) -> ImportError {
+        ImportError::Unusable { problem }
+    }
+}
 
 /// An import in progress, from receiving the files to building a world.
 pub struct FileImport {
@@ -77,9 +99,9 @@ pub enum FilesProgress {
     /// There is more to do.
     More,
     /// A new world was built: the request ID, and the world.
-    Made(u32, Result<Box<Engine>, String>),
+    Made(u32, Result<Box<Engine>, ImportError>),
     /// An import into the displayed world was read: the request ID, and the actions to execute.
-    Read(u32, Result<Vec<Op>, String>),
+    Read(u32, Result<Vec<Op>, ImportError>),
 }
 
 impl FileImport {
@@ -160,7 +182,7 @@ impl FileImport {
     ///
     /// # Errors
     /// The files cannot be imported in this way.
-    pub fn use_in(&mut self, id: u32, how: &Use, world: &World) -> Result<(), String> {
+    pub fn use_in(&mut self, id: u32, how: &Use, world: &World) -> Result<(), ImportError> {
         let change = match how {
             Use::Add => self.incoming.newcomers(world).map(|servers| Change::add(&servers, world)),
             Use::Restore { node } => self.only_data().map(|set| Change::restore(set, world, node)),
@@ -169,7 +191,7 @@ impl FileImport {
             }
         };
         self.state.wrong.clear();
-        self.change = Some((id, change.ok_or(GONE)?.map_err(|problem| problem.to_string())?));
+        self.change = Some((id, change.ok_or(ImportError::Gone)??));
         Ok(())
     }
 
@@ -202,21 +224,21 @@ impl FileImport {
     ///
     /// # Errors
     /// The world cannot be created.
-    pub fn open(&mut self, id: u32, offer: usize, seed: u64) -> Result<Option<Box<Engine>>, String> {
+    pub fn open(&mut self, id: u32, offer: usize, seed: u64) -> Result<Option<Box<Engine>>, ImportError> {
         self.state.wrong.clear();
         self.changed = true;
 
         let mut login_hint: Option<String> = None;
         let (build, from, remarks) = match self.offers.get(offer) {
             Some(Offer::Open { kind: PageFile::SavedCluster, text, .. }) => {
-                let records = backup::from_text(text)?;
+                let records = backup::from_text(text).map_err(OpenBackupError::Format)?;
                 // Free the text first, because the new world needs several times its size.
                 self.offers.clear();
                 self.state.offers.clear();
-                return Engine::of_backup(records).map(|engine| Some(Box::new(engine)));
+                return Ok(Some(Box::new(Engine::of_backup(records)?)));
             }
             Some(Offer::Open { text, .. }) => {
-                return Engine::open_covered(text).map(|engine| Some(Box::new(engine)));
+                return Ok(Some(Box::new(Engine::open_covered(text)?)));
             }
             Some(Offer::Servers(servers)) => {
                 login_hint.clone_from(&servers.login_hint);
@@ -228,16 +250,10 @@ impl FileImport {
                 let build = Build::keys(sets, &self.report, choice_of(self.state.plan), seed);
                 (build, paths.join(", "), Vec::new())
             }
-            None => return Err(GONE.into()),
+            None => return Err(ImportError::Gone),
         };
 
-        self.build = Some(PendingBuild {
-            id,
-            build: build.map_err(|problem| problem.to_string())?,
-            from,
-            remarks,
-            login_hint,
-        });
+        self.build = Some(PendingBuild { id, build: build?, from, remarks, login_hint });
         Ok(None)
     }
 
@@ -246,7 +262,7 @@ impl FileImport {
     pub fn step(&mut self) -> FilesProgress {
         if let Some((id, mut change)) = self.change.take() {
             return match change.step() {
-                Err(problem) => FilesProgress::Read(id, Err(problem.to_string())),
+                Err(problem) => FilesProgress::Read(id, Err(problem.into())),
                 Ok(progress) if progress.finished => FilesProgress::Read(id, Ok(change.finish())),
                 Ok(progress) => {
                     self.change = Some((id, change));
@@ -257,7 +273,7 @@ impl FileImport {
 
         if let Some(mut pending) = self.build.take() {
             return match pending.build.step() {
-                Err(problem) => self.finish_build(pending.id, Err(problem.to_string())),
+                Err(problem) => self.finish_build(pending.id, Err(problem.into())),
                 Ok(progress) if progress.finished => {
                     // The nodes still have to load their files.
                     self.report_progress(Reading {
@@ -314,9 +330,9 @@ impl FileImport {
     }
 
     /// Reports the end of a build, and records its error if it failed.
-    fn finish_build(&mut self, id: u32, result: Result<Box<Engine>, String>) -> FilesProgress {
-        if let Err(why) = &result {
-            self.refuse(why.clone());
+    fn finish_build(&mut self, id: u32, result: Result<Box<Engine>, ImportError>) -> FilesProgress {
+        if let Err(error) = &result {
+            self.refuse(error.to_string());
         }
         FilesProgress::Made(id, result)
     }
@@ -345,7 +361,7 @@ fn choice_of(plan: Plan) -> Choice {
 
 /// Creates the world whose nodes have these files. Its clocks show the real time, which determines when keys
 /// expire.
-fn build_engine(ready: Ready, from: &str, remarks: Vec<String>, wall_us: u64) -> Result<Engine, String> {
+fn build_engine(ready: Ready, from: &str, remarks: Vec<String>, wall_us: u64) -> Result<Engine, ImportError> {
     let Ready { deployment, images, notes, zones } = ready;
     let nodes = words::count(deployment.nodes.len(), "node", "nodes");
     let login = (deployment.to_setup().nodes.iter())

@@ -10,7 +10,7 @@ use vitrine_protocol::{Answer, FromWorker, ToEngine};
 /// Asks the engine as the page does.
 pub fn told<Q: Question>(engine: &mut Engine, question: Q) -> Result<Q::Answer, String> {
     engine.handle(ToEngine::Ask { id: 77, question: question.into() });
-    answers(engine, 77).and_then(answer_of::<Q::Answer>)
+    answer_of(answers(engine, 77)?).map_err(|error| error.to_string())
 }
 
 pub fn formed() -> Engine {

@@ -143,5 +143,5 @@ fn received(data: &JsValue) -> Result<FromWorker, String> {
         return Ok(FromWorker::Fatal { cause });
     }
     let buffer = data.dyn_ref::<ArrayBuffer>().ok_or("it is not a buffer")?;
-    wire::from_bytes(&Uint8Array::new(buffer).to_vec())
+    wire::from_bytes(&Uint8Array::new(buffer).to_vec()).map_err(|error| error.to_string())
 }

@@ -129,7 +129,7 @@ impl Vitrine {
         let question = question.into();
         self.promise(
             move |id| ToEngine::Ask { id, question },
-            |answer| then(answer_of::<Q::Answer>(answer).map_err(|why| error(&why))?),
+            |answer| then(answer_of::<Q::Answer>(answer).map_err(|why| error(&why.to_string()))?),
         )
     }
 
@@ -175,7 +175,7 @@ impl Vitrine {
     /// rejects.
     pub fn command(&self, node: String, command: JsValue) -> Promise {
         let args: Result<Vec<Vec<u8>>, JsValue> = if let Some(line) = command.as_string() {
-            words::split_args(&line).map_err(error)
+            words::split_args(&line).map_err(|why| error(&why.to_string()))
         } else if let Some(list) = command.dyn_ref::<Array>() {
             list.iter()
                 .map(|word| match word.dyn_ref::<Uint8Array>() {
@@ -327,7 +327,7 @@ impl Vitrine {
         match audit::options_of(&how) {
             Ok(options) => self.promise(
                 move |id| ToEngine::Audit(AuditRequest::Start { id, options, number: None, link: None }),
-                |answer| audit::report_of(answer).map_err(|why| error(&why)),
+                |answer| audit::report_of(answer).map_err(|why| error(&why.to_string())),
             ),
             Err(why) => Promise::reject(&error(&why)),
         }
@@ -369,7 +369,7 @@ impl Vitrine {
             Some(Ok(class)) => {
                 self.ask(Writes(class), |writes| to_js(&writes.iter().map(row).collect::<Vec<_>>()))
             }
-            Some(Err(why)) => Promise::reject(&error(&why)),
+            Some(Err(why)) => Promise::reject(&error(&why.to_string())),
         }
     }
 

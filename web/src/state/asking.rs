@@ -1,6 +1,7 @@
 //! Queries from panels to the engine. A panel polls on every *beat* (a refresh tick of the page) and shows
 //! the latest response.
 use super::act::{Act, Done, Make, Once};
+use serde::de::DeserializeOwned;
 use std::rc::Rc;
 use vitrine_protocol::questions::{Question, answer_of};
 use vitrine_protocol::{Answer, ToEngine, ToWorker};
@@ -12,6 +13,11 @@ pub const SLOWLY: u64 = 4;
 /// The latest response or error; `None` before the first.
 pub type Told<A> = Option<Rc<Result<A, String>>>;
 
+/// Decodes the engine's response to a question. The error is the text to show.
+pub fn decoded<A: DeserializeOwned>(response: Result<Answer, String>) -> Result<A, String> {
+    answer_of(response?).map_err(|error| error.to_string())
+}
+
 /// Sends a query once, and passes the response to `done`.
 pub fn ask_once<Q: Question>(
     act: &Callback<Act>,
@@ -20,7 +26,7 @@ pub fn ask_once<Q: Question>(
 ) {
     let question = question.into();
     let make: Make = Box::new(move |id| ToEngine::Ask { id, question }.into());
-    let done: Done = Box::new(move |answer| done(answer.and_then(answer_of::<Q::Answer>)));
+    let done: Done = Box::new(move |answer| done(decoded(answer)));
     act.emit(Act::Ask(Once::new(make), Once::new(done)));
 }
 

@@ -5,7 +5,6 @@ use crate::state::asking;
 use crate::state::overlays::Sheet;
 use serde::de::DeserializeOwned;
 use vitrine_protocol::ToEngine;
-use vitrine_protocol::questions::answer_of;
 use vitrine_protocol::teach::Teach;
 use yew::prelude::*;
 
@@ -35,5 +34,5 @@ pub fn ask<A: DeserializeOwned>(
     what: Teach,
     done: impl FnOnce(Result<A, String>) + 'static,
 ) {
-    asking::ask(act, |id| ToEngine::Teach { id, what }, move |answer| done(answer.and_then(answer_of)));
+    asking::ask(act, |id| ToEngine::Teach { id, what }, move |answer| done(asking::decoded(answer)));
 }

@@ -22,7 +22,8 @@ pub async fn of_export(export: Export) -> Result<(), String> {
     let warning = export.warning();
     let parts = Array::new();
     for piece in export {
-        parts.push(&blob_of(&piece?)?.into());
+        let piece = piece.map_err(|error| error.to_string())?;
+        parts.push(&blob_of(&piece)?.into());
         // Let the simulation run, and answer the page's pings.
         sleep(0).await;
     }
@@ -42,7 +43,7 @@ pub async fn of_damaged_store(store: Store) -> Result<(), String> {
     send_file(&Array::of1(&blob_of(&text)?.into()))?;
 
     let obstacle = match records.into_world() {
-        Err(why) => Some(why),
+        Err(error) => Some(error.to_string()),
         Ok(None) => Some("the cluster's setup is unreadable".to_owned()),
         Ok(Some(_)) if text.len() as u64 > SAVED_CLUSTER_LEN_MAX => {
             Some(format!("it exceeds {}", words::bytes(SAVED_CLUSTER_LEN_MAX)))

@@ -24,8 +24,9 @@ use vitrine_protocol::files::{BackupContents, FilesState};
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::{Answer, FromWorker, ToEngine, ToHost, WaitingCode};
 use vitrine_session::code;
+use vitrine_session::engine::begin::OpenError;
 use vitrine_session::engine::{Engine, Flow};
-use vitrine_session::files::{FileImport, FilesProgress, GONE};
+use vitrine_session::files::{FileImport, FilesProgress, ImportError};
 use vitrine_session::storage::backup::{self, Export};
 use vitrine_session::storage::records::Records;
 use wasm_bindgen_futures::spawn_local;
@@ -108,7 +109,7 @@ impl Host {
     ///
     /// # Errors
     /// No world could be created.
-    pub async fn start(start: Start) -> Result<Host, String> {
+    pub async fn start(start: Start) -> Result<Host, OpenError> {
         post(&FromWorker::Waiting(READING.into()));
         let (mut keeper, found) = Keeper::open(start.tab).await;
 
@@ -118,7 +119,7 @@ impl Host {
         };
         let (mut engine, refused) = match start.open.map(open) {
             Some(Ok(waiting)) => (Some(waiting), None),
-            Some(Err(why)) => (None, Some(why)),
+            Some(Err(error)) => (None, Some(error.to_string())),
             None => (None, None),
         };
         // A shared run is shown in front of the user's own cluster, so that is still restored or created.
@@ -131,7 +132,7 @@ impl Host {
                     engine = Some(restored);
                     keeper.restored(*stored);
                 }
-                Err(why) => keeper.leave_untouched(why),
+                Err(error) => keeper.leave_untouched(error.to_string()),
             }
         }
 
@@ -175,9 +176,9 @@ impl Host {
             }
             ToHost::OpenFiles { id, offer } => self.open_files(id, offer as usize),
             ToHost::UseFiles { id, how } => {
-                let files = self.files.as_mut().ok_or(GONE.to_owned());
-                if let Err(why) = files.and_then(|files| files.use_in(id, &how, self.engine.world())) {
-                    self.refuse_files(id, why);
+                let files = self.files.as_mut().ok_or(ImportError::Gone);
+                if let Err(error) = files.and_then(|files| files.use_in(id, &how, self.engine.world())) {
+                    self.refuse_files(id, error.to_string());
                 }
             }
             ToHost::AuditFiles { number, request } => {
@@ -199,7 +200,7 @@ impl Host {
             }),
             ToHost::DescribePrevious { id } => self.describe_previous(id),
             ToHost::RestorePrevious { id } => self.restore_previous(id),
-            ToHost::Switch { id, text } => self.switch(id, Engine::open(&text, false)),
+            ToHost::Switch { id, text } => self.switch(id, with_error_text(Engine::open(&text, false))),
             ToHost::OpenArchived { id, slot } => self.start_restore(id, Some(slot)),
             ToHost::ListArchive { id } => {
                 self.ask_store(id, |store| async move { store.list_archive().await.map(Answer::Archive) });
@@ -213,18 +214,22 @@ impl Host {
                 let result = self.keeper.allow_overwrite().map(|()| Answer::Done);
                 post(&FromWorker::Answer { id, result });
             }
-            ToHost::Reset { id, seed } => self.replace_or_refuse(id, new_engine(seed.as_deref())),
+            ToHost::Reset { id, seed } => {
+                self.replace_or_refuse(id, with_error_text(new_engine(seed.as_deref())))
+            }
             ToHost::Open { id, text, wait } => {
                 let opened = if backup::is_backup(&text) {
-                    Engine::open_backup(&text)
+                    Engine::open_backup(&text).map_err(|error| error.to_string())
                 } else {
-                    Engine::open(&text, wait)
+                    with_error_text(Engine::open(&text, wait))
                 };
                 self.replace_or_refuse(id, opened);
             }
-            ToHost::OpenShared { id, link } => self.replace_or_refuse(id, Engine::open_covered(&link)),
+            ToHost::OpenShared { id, link } => {
+                self.replace_or_refuse(id, with_error_text(Engine::open_covered(&link)))
+            }
             ToHost::OpenFinding { id, scenario } => {
-                self.replace_or_refuse(id, Engine::open_finding(&scenario))
+                self.replace_or_refuse(id, with_error_text(Engine::open_finding(&scenario)))
             }
             ToHost::FromScript(message) => {
                 let flow = self.engine.handle_script(message);
@@ -328,9 +333,9 @@ impl Host {
         let Some(records) = records.take() else { return };
         self.restore = None;
 
-        let world = records.and_then(Records::into_world);
+        let world = records.and_then(|records| records.into_world().map_err(|error| error.to_string()));
         let world = world.and_then(|world| world.ok_or_else(|| "There is no previous cluster.".into()));
-        let engine = world.and_then(|world| Engine::of_stored(&world));
+        let engine = world.and_then(|world| Engine::of_stored(&world).map_err(|error| error.to_string()));
         if is_archived { self.switch(id, engine) } else { self.replace_or_refuse(id, engine) }
     }
 
@@ -437,7 +442,7 @@ impl Host {
     fn open_files(&mut self, id: u32, offer: usize) {
         let opened = match &mut self.files {
             Some(files) => files.open(id, offer, random_seed()),
-            None => Err(GONE.into()),
+            None => Err(ImportError::Gone),
         };
         match opened {
             Ok(Some(engine)) => {
@@ -445,7 +450,7 @@ impl Host {
                 self.replace(id, *engine);
             }
             Ok(None) => {}
-            Err(why) => self.refuse_files(id, why),
+            Err(error) => self.refuse_files(id, error.to_string()),
         }
     }
 
@@ -478,15 +483,17 @@ impl Host {
                     break true;
                 }
                 FilesProgress::Read(id, actions) => {
-                    let result = actions.and_then(|actions| self.engine.act_all(actions));
+                    let result = actions
+                        .map_err(|error| error.to_string())
+                        .and_then(|actions| self.engine.act_all(actions).map_err(|error| error.to_string()));
                     if let Err(why) = &result {
                         files.refuse(why.clone());
                     }
                     post(&FromWorker::Answer { id, result: result.map(|()| Answer::Done) });
                     break true;
                 }
-                FilesProgress::Made(id, Err(why)) => {
-                    post(&FromWorker::Answer { id, result: Err(why) });
+                FilesProgress::Made(id, Err(error)) => {
+                    post(&FromWorker::Answer { id, result: Err(error.to_string()) });
                     break false;
                 }
             }
@@ -579,9 +586,14 @@ impl Host {
     }
 }
 
+/// Converts the error of a new world to the text that the page shows.
+fn with_error_text(opened: Result<Engine, OpenError>) -> Result<Engine, String> {
+    opened.map_err(|error| error.to_string())
+}
+
 /// Starts a backup of a world as it is now.
 fn start_backup(id: u32, engine: &Engine, contents: BackupContents) {
-    let export = Export::new(engine, contents);
+    let export = Export::new(engine, contents).map_err(|error| error.to_string());
     answer_later(id, async move { crate::backup::of_export(export?).await.map(|()| Answer::Done) });
 }
 

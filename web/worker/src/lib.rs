@@ -23,6 +23,7 @@ use std::rc::Rc;
 use vitrine_protocol::{FromWorker, ToWorker, wire};
 use vitrine_session::device;
 use vitrine_session::engine::Engine;
+use vitrine_session::engine::begin::OpenError;
 use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, File, MessageChannel, MessageEvent, MessagePort};
 
@@ -59,7 +60,7 @@ fn split_files(data: JsValue) -> (JsValue, Vec<File>) {
 /// Decodes a message from the page.
 fn decode(data: &JsValue) -> Result<ToWorker, String> {
     let buffer = data.dyn_ref::<ArrayBuffer>().ok_or("it is not a buffer")?;
-    wire::from_bytes(&Uint8Array::new(buffer).to_vec())
+    wire::from_bytes(&Uint8Array::new(buffer).to_vec()).map_err(|error| error.to_string())
 }
 
 /// Returns a random seed. This is the worker's only source of randomness.
@@ -128,7 +129,7 @@ fn begin(shared: SharedState, start: Start) {
                 }
                 run_loop(shared);
             }
-            Err(cause) => post(&FromWorker::Fatal { cause }),
+            Err(error) => post(&FromWorker::Fatal { cause: error.to_string() }),
         }
     });
 }
@@ -180,6 +181,6 @@ fn schedule(at_once: bool) {
 }
 
 /// Creates the engine for a new cluster.
-pub(crate) fn new_engine(seed: Option<&str>) -> Result<Engine, String> {
+pub(crate) fn new_engine(seed: Option<&str>) -> Result<Engine, OpenError> {
     Engine::new(seed.map_or_else(random_seed, vitrine_protocol::shared::seeds::seed_of))
 }

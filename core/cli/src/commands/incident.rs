@@ -15,7 +15,7 @@ use vitrine_data::audit::Report;
 use vitrine_data::numbers::count;
 use vitrine_lab::task::Task;
 use vitrine_oncall::check::problems_task;
-use vitrine_oncall::finding::incident_task;
+use vitrine_oncall::finding::{IncidentError, incident_task};
 use vitrine_protocol::on_call::incident::Incident;
 
 /// The default number of variants to test.
@@ -139,7 +139,7 @@ impl Running for Check {
 pub struct Writer {
     report: Rc<Report>,
     patch: Series<vitrine_audit::Patch>,
-    incidents: Series<Result<String, String>>,
+    incidents: Series<Result<String, IncidentError>>,
 }
 
 impl Writer {

@@ -38,6 +38,30 @@ use vitrine_protocol::on_call::incident::Incident;
 /// The most failures that the judge's audit tries. Each costs the learner time at every verdict.
 const FAILURES_MAX: usize = 2;
 
+/// Why a finding cannot be practiced as an incident. `fix` is the title of the audit's fix, if it has one.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum IncidentError {
+    #[error("The report has no such finding. Run the audit again.")]
+    UnknownFinding,
+    #[error("A finding about pods cannot be saved as an incident. Open its scenario to watch the failure.")]
+    HasPods,
+    #[error("The finding has no scenario to build on. Let the audit finish, or choose another.")]
+    NoScenario,
+    #[error("The setup recovers without help, so there is nothing to repair. {}", advice(.fix.as_deref()))]
+    NeedsNoRepair { fix: Option<String> },
+    /// `defect` is the first complaint of the incident's check.
+    #[error("No solution for this finding passes the check ({}). {}", .defect.trim_end_matches('.'), advice(.fix.as_deref()))]
+    NoSolution { defect: String, fix: Option<String> },
+}
+
+/// Says what the user can do instead of practicing a finding.
+fn advice(fix: Option<&str>) -> String {
+    match fix {
+        Some(title) => format!("The audit's fix: {title}"),
+        None => "To watch the failure instead, open the finding's scenario.".into(),
+    }
+}
+
 /// A finding, with what the rest of its report says.
 struct Subject<'a> {
     report: &'a Report,
@@ -172,61 +196,49 @@ impl Subject<'_> {
     }
 
     async fn incident(&self) -> Result<String, Defect> {
-        if self.finding.scenario.is_empty() {
-            return Err(
-                "The finding has no scenario to build on. Let the audit finish, or choose another.".into()
-            );
-        }
         let mut story = Story::of(&self.finding.scenario).await?;
         let result = self.with_story(&story).await;
         if result.is_err() && story.leave_failure_open() { self.with_story(&story).await } else { result }
     }
 
-    /// Returns the message for a finding without an incident.
-    fn refusal(&self, defect: &Defect) -> String {
-        let why = match defect {
-            Defect::NeedsNoRepair(_) => {
-                "The setup recovers without help, so there is nothing to repair.".into()
-            }
-            Defect::Other(why) if self.finding.scenario.is_empty() => return why.into(),
+    /// Returns the error for a finding whose last draft has this defect.
+    fn refusal(&self, defect: Defect) -> IncidentError {
+        let fix = self.finding.fix.as_ref().map(|fix| fix.title.clone());
+        match defect {
+            Defect::NeedsNoRepair(_) => IncidentError::NeedsNoRepair { fix },
             Defect::Other(why) => {
                 // The user never sees the draft that the line number refers to.
                 let why =
-                    why.strip_prefix("Line ").and_then(|it| it.split_once(": ")).map_or(&**why, |it| it.1);
-                format!("No solution for this finding passes the check ({}).", why.trim_end_matches('.'))
+                    why.strip_prefix("Line ").and_then(|it| it.split_once(": ")).map_or(&*why, |it| it.1);
+                IncidentError::NoSolution { defect: why.to_owned(), fix }
             }
-        };
-        let remedy = match &self.finding.fix {
-            Some(fix) => format!("The audit's fix: {}", fix.title),
-            None => "To watch the failure instead, open the finding's scenario.".into(),
-        };
-        format!("{why} {remedy}")
+        }
     }
 }
 
 /// Returns [`incident_of`] as a task.
-pub fn incident_task(report: Rc<Report>, finding: usize) -> Task<'static, Result<String, String>> {
+pub fn incident_task(report: Rc<Report>, finding: usize) -> Task<'static, Result<String, IncidentError>> {
     Task::new(async move { incident_of(&report, finding).await })
 }
 
 /// Returns the Markdown of an incident for one of a report's findings.
 ///
 /// # Errors
-/// Why the finding cannot be practiced, as a message for the user.
-pub async fn incident_of(report: &Report, finding: usize) -> Result<String, String> {
-    let finding =
-        report.findings.get(finding).ok_or("The report has no such finding. Run the audit again.")?;
+/// The finding cannot be practiced.
+pub async fn incident_of(report: &Report, finding: usize) -> Result<String, IncidentError> {
+    let finding = report.findings.get(finding).ok_or(IncidentError::UnknownFinding)?;
     if Scenario::parse(&finding.scenario).is_ok_and(|it| it.deployment.has_manifest()) {
-        return Err(
-            "A finding about pods cannot be saved as an incident. Open its scenario to watch the failure."
-                .into(),
-        );
+        return Err(IncidentError::HasPods);
     }
+    if finding.scenario.is_empty() {
+        return Err(IncidentError::NoScenario);
+    }
+
     let limits = Options {
         max_outage_us: report.max_outage_us.filter(|_| finding.id == "max-outage"),
         max_lost: report.max_lost.filter(|_| finding.id == "max-lost"),
         ..Options::default()
     };
     let subject = Subject { report, finding, limits };
-    subject.incident().await.map_err(|why| subject.refusal(&why))
+    subject.incident().await.map_err(|defect| subject.refusal(defect))
 }

@@ -50,7 +50,8 @@ pub struct Reference {
 pub(crate) async fn follow(operator: &mut Operator, block: &Lines, is_strict: bool) -> Result<(), Problem> {
     for (line, text) in commands(block) {
         let problem = |why: String| Problem::new(line, format!("`{text}`: {why}"));
-        let text = with_roles(text, &|role, name| operator.run.find_role(role, name)).map_err(problem)?;
+        let text = with_roles(text, &|role, name| operator.run.find_role(role, name))
+            .map_err(|error| problem(error.to_string()))?;
         if let Ok(Command::Expect(expect)) = parse_line(&text) {
             check(operator, expect).await.map_err(problem)?;
         } else if operator.perform(&text).await.map_err(problem)? == Effect::Refused && is_strict {

@@ -10,6 +10,7 @@ use vitrine_core::config::{AppendFsync, Config};
 use vitrine_core::cost::Fix;
 use vitrine_core::sim::World;
 use vitrine_lab::layout::{Shard, shards};
+use vitrine_protocol::on_call::incident::RoleError;
 
 /// The shards as they were before the trigger.
 #[derive(Clone, Default)]
@@ -91,8 +92,9 @@ impl Run {
     }
 
     /// Returns the name of the `master` or first `replica` of the shard to which a node belonged.
-    pub fn find_role(&self, role: &str, name: &str) -> Result<String, String> {
-        let node = self.world.node_index(name).ok_or_else(|| format!("there is no node `{name}`"))?;
+    pub fn find_role(&self, role: &str, name: &str) -> Result<String, RoleError> {
+        let node =
+            self.world.node_index(name).ok_or_else(|| RoleError::UnknownNode { node: name.to_owned() })?;
         let former_shard =
             self.roles.shards.iter().map(|it| &it.0).find(|it| it.members().any(|it| it == node));
         let slot = former_shard.and_then(|shard| shard.slot);
@@ -111,7 +113,7 @@ impl Run {
         let shard = current_shards.iter().find(is_successor);
         let found =
             shard.and_then(|it| if role == "master" { Some(&it.master) } else { it.replicas.first() });
-        let missing = || format!("the shard of {name} has no {role}");
+        let missing = || RoleError::Vacant { node: name.to_owned(), role: role.to_owned() };
         found.map(|&node| self.world.name_of_host(node).to_owned()).ok_or_else(missing)
     }
 }

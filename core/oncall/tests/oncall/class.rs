@@ -4,7 +4,9 @@ use super::{FIX, INCIDENT, attempt};
 use vitrine_lab::task::finish;
 use vitrine_oncall::class::replay;
 use vitrine_protocol::on_call::attempt::{Attempt, GIVE_UP, HINT, RESOLVE};
-use vitrine_protocol::on_call::table::{RESULT, Rejection, Row, admit, attempts_in, seed_of, to_csv};
+use vitrine_protocol::on_call::table::{
+    RESULT, Rejection, Row, UnreadableLink, admit, attempts_in, seed_of, to_csv,
+};
 
 const SOLVED: [&str; 4] = [HINT, "each> CONFIG SET maxmemory 0", "each> CONFIG REWRITE", RESOLVE];
 
@@ -40,12 +42,14 @@ fn pasted_links_become_a_table() {
     let links: Vec<String> =
         attempts.iter().map(|it| format!("https://x/?on-call{RESULT}{}", it.0.to_link().unwrap())).collect();
     let pasted = format!("From a mail: <{}>,\r\n{}\t{}", links.join(">, \""), links[0], &links[0][..200]);
-    let row = |found: Result<Attempt, String>| match found {
+    let row = |found: Result<Attempt, UnreadableLink>| match found {
         Ok(attempt) => {
             let admitted = admit(&attempt, Some(&INCIDENT.replace('\n', "\r\n")));
             Row { replayed: admitted.map(|()| finish(replay(attempt.clone())).unwrap()), attempt }
         }
-        Err(why) => Row { attempt: Attempt::default(), replayed: Err(Rejection::Invalid(why)) },
+        Err(error) => {
+            Row { attempt: Attempt::default(), replayed: Err(Rejection::Invalid(error.to_string())) }
+        }
     };
     let rows: Vec<Row> = attempts_in(&pasted).unwrap().into_iter().map(row).collect();
     let expected: Vec<&str> = attempts.iter().map(|it| it.1).chain(["Invalid"]).collect();
@@ -65,5 +69,5 @@ fn pasted_links_become_a_table() {
 fn the_first_format_of_an_attempt_still_opens() {
     let stored = "on-call 1\n{\"file\":\"07\",\"text\":\"# T\",\"seed\":5,\"class\":\"c\",\"learner\":\"L\",\"retries\":1,\"engine\":2,\"moves\":[\"hint\"]}";
     assert_eq!(Attempt::from_text(stored).unwrap().to_text(), stored);
-    assert!(Attempt::from_text("on-call 2\n{}").unwrap_err().starts_with("Another version"));
+    assert!(Attempt::from_text("on-call 2\n{}").unwrap_err().to_string().starts_with("Another version"));
 }

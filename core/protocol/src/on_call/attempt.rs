@@ -8,11 +8,6 @@ use vitrine_core::sim::language::{LinkError, text_from_link, text_to_link};
 
 /// The first line of a result link. Its number changes when an older link would be interpreted differently.
 const FIRST_LINE: &str = "on-call 1\n";
-const DAMAGED: &str = "The link is incomplete or was changed. Ask for the whole link again.";
-const OTHER_VERSION: &str =
-    "Another version of Vitrine made the link. Open it on the site where it was made.";
-const TOO_LONG: &str =
-    "The incident and your commands are too long for a link. Try again with fewer or shorter commands.";
 pub const MOVES_MAX: usize = 2_000;
 pub const NAME_LEN_MAX: usize = 100;
 
@@ -20,6 +15,21 @@ pub const NAME_LEN_MAX: usize = 100;
 pub const HINT: &str = "hint";
 pub const RESOLVE: &str = "resolve";
 pub const GIVE_UP: &str = "give-up";
+
+/// Why an attempt cannot be read from a link, or written to one.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AttemptError {
+    #[error("The link is incomplete or was changed. Ask for the whole link again.")]
+    Damaged,
+    #[error("Another version of Vitrine made the link. Open it on the site where it was made.")]
+    OtherVersion,
+    #[error("The link contains no on-call result.")]
+    NoAttempt,
+    #[error(
+        "The incident and your commands are too long for a link. Try again with fewer or shorter commands."
+    )]
+    TooLong,
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
@@ -54,12 +64,12 @@ impl Attempt {
     }
 
     /// # Errors
-    /// Why the text is not an attempt, as a message for the user.
-    pub fn from_text(text: &str) -> Result<Attempt, String> {
+    /// The text is not an attempt of this version.
+    pub fn from_text(text: &str) -> Result<Attempt, AttemptError> {
         match text.strip_prefix(FIRST_LINE) {
-            Some(json) => serde_json::from_str(json).map_err(|_| DAMAGED.to_owned()),
-            None if text.starts_with("on-call ") => Err(OTHER_VERSION.into()),
-            None => Err("The link contains no on-call result.".into()),
+            Some(json) => serde_json::from_str(json).map_err(|_| AttemptError::Damaged),
+            None if text.starts_with("on-call ") => Err(AttemptError::OtherVersion),
+            None => Err(AttemptError::NoAttempt),
         }
     }
 
@@ -67,16 +77,16 @@ impl Attempt {
     ///
     /// # Errors
     /// It is too long for a link.
-    pub fn to_link(&self) -> Result<String, String> {
-        text_to_link(&self.to_text()).map_err(|_| TOO_LONG.into())
+    pub fn to_link(&self) -> Result<String, AttemptError> {
+        text_to_link(&self.to_text()).map_err(|_| AttemptError::TooLong)
     }
 
     /// # Errors
-    /// Why the link cannot be read, as a message for the user.
-    pub fn from_link(packed: &str) -> Result<Attempt, String> {
+    /// The link is damaged, or holds no attempt of this version.
+    pub fn from_link(packed: &str) -> Result<Attempt, AttemptError> {
         Attempt::from_text(&text_from_link(packed).map_err(|error| match error {
-            LinkError::Version { .. } => OTHER_VERSION,
-            _ => DAMAGED,
+            LinkError::Version { .. } => AttemptError::OtherVersion,
+            _ => AttemptError::Damaged,
         })?)
     }
 }

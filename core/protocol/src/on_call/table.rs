@@ -7,7 +7,7 @@
 //! solution.
 
 use super::Figures;
-use super::attempt::Attempt;
+use super::attempt::{Attempt, AttemptError};
 use crate::lesson::text::as_saved;
 use serde::{Deserialize, Serialize};
 use vitrine_collections::OrdSet;
@@ -80,6 +80,24 @@ pub struct Replayed {
     pub is_other_engine: bool,
 }
 
+/// Why pasted text is not a list of results.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PasteError {
+    #[error("There is no result link in this text. Such a link contains `{start}`.")]
+    NoLinks { start: &'static str },
+    #[error("These are {count} links. Paste at most {LINKS_MAX} at a time.")]
+    TooManyLinks { count: usize },
+}
+
+/// A pasted link that holds no readable attempt.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{cause} It ends in “{end}”.")]
+pub struct UnreadableLink {
+    pub cause: AttemptError,
+    /// Its last characters, by which the teacher can find it.
+    pub end: String,
+}
+
 /// Returns the packed text after each `start` in pasted text.
 fn link_payloads<'a>(text: &'a str, start: &'a str) -> impl Iterator<Item = &'a str> {
     let is_end = |character: char| !character.is_ascii_alphanumeric() && !matches!(character, '-' | '_');
@@ -91,13 +109,13 @@ fn link_payloads<'a>(text: &'a str, start: &'a str) -> impl Iterator<Item = &'a 
 ///
 /// # Errors
 /// There are no result links, or too many.
-pub fn links_in<'a>(text: &'a str, start: &'a str) -> Result<Vec<&'a str>, String> {
+pub fn links_in<'a>(text: &'a str, start: &'static str) -> Result<Vec<&'a str>, PasteError> {
     let mut seen = OrdSet::new();
     let links: Vec<&str> = link_payloads(text, start).filter(|link| seen.insert(*link)).collect();
     match links.len() {
-        0 => Err(format!("There is no result link in this text. Such a link contains `{start}`.")),
+        0 => Err(PasteError::NoLinks { start }),
         1..=LINKS_MAX => Ok(links),
-        n => Err(format!("These are {n} links. Paste at most {LINKS_MAX} at a time.")),
+        count => Err(PasteError::TooManyLinks { count }),
     }
 }
 
@@ -105,10 +123,10 @@ pub fn links_in<'a>(text: &'a str, start: &'a str) -> Result<Vec<&'a str>, Strin
 ///
 /// # Errors
 /// There are no result links, or too many.
-pub fn attempts_in(text: &str) -> Result<Vec<Result<Attempt, String>>, String> {
+pub fn attempts_in(text: &str) -> Result<Vec<Result<Attempt, UnreadableLink>>, PasteError> {
     let attempt = |link: &str| {
         let end = &link[link.len().saturating_sub(12)..];
-        Attempt::from_link(link).map_err(|why| format!("{why} It ends in “{end}”."))
+        Attempt::from_link(link).map_err(|cause| UnreadableLink { cause, end: end.to_owned() })
     };
     Ok(links_in(text, RESULT)?.into_iter().map(attempt).collect())
 }

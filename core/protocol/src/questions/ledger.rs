@@ -183,6 +183,13 @@ impl Question for Writes {
     type Answer = Vec<Write>;
 }
 
+/// Why a name is not that of a [`Class`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ClassError {
+    #[error("There are no `{name}` writes. Use safe, at-risk or lost.")]
+    Unknown { name: String },
+}
+
 impl Class {
     /// What it means that a write is of this class.
     pub fn meaning(self) -> &'static str {
@@ -200,12 +207,12 @@ impl Class {
     ///
     /// # Errors
     /// The name is unknown.
-    pub fn named(name: &str) -> Result<Class, String> {
+    pub fn named(name: &str) -> Result<Class, ClassError> {
         match name {
             "safe" => Ok(Class::Safe),
             "at-risk" => Ok(Class::AtRisk),
             "lost" => Ok(Class::Lost),
-            _ => Err(format!("There are no `{name}` writes. Use safe, at-risk or lost.")),
+            _ => Err(ClassError::Unknown { name: name.to_owned() }),
         }
     }
 }

@@ -102,13 +102,22 @@ questions! {
     Workloads(workload::Workloads),
 }
 
+/// Why a response is not the answer to its question.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum AnswerError {
+    #[error("Unexpected reply from the engine.")]
+    UnexpectedKind,
+    #[error(transparent)]
+    Malformed(#[from] wire::WireError),
+}
+
 /// Decodes the engine's response to a question of this type.
 ///
 /// # Errors
 /// The response has another type.
-pub fn answer_of<A: serde::de::DeserializeOwned>(answer: Answer) -> Result<A, String> {
+pub fn answer_of<A: serde::de::DeserializeOwned>(answer: Answer) -> Result<A, AnswerError> {
     match answer {
-        Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
-        _ => Err("Unexpected reply from the engine.".into()),
+        Answer::ToQuestion(bytes) => Ok(wire::from_bytes(&bytes)?),
+        _ => Err(AnswerError::UnexpectedKind),
     }
 }

@@ -73,12 +73,19 @@ pub fn shortened_at_word(text: &str, len_max: usize) -> String {
     }
 }
 
+/// Why a line cannot be split into arguments. The message is redis-cli's.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SplitError {
+    #[error("Invalid argument(s)")]
+    UnbalancedQuotes,
+}
+
 /// Splits a line into arguments by redis-cli's rules.
 ///
 /// # Errors
-/// redis-cli's message for unbalanced quotes.
-pub fn split_args(line: &str) -> Result<Vec<Vec<u8>>, &'static str> {
-    quoting::split_binary(line.as_bytes()).ok_or("Invalid argument(s)")
+/// The quotes are unbalanced.
+pub fn split_args(line: &str) -> Result<Vec<Vec<u8>>, SplitError> {
+    quoting::split_binary(line.as_bytes()).ok_or(SplitError::UnbalancedQuotes)
 }
 
 /// Quotes an argument for redis-cli, unless it is already in double quotes. With `escapes` (for input beside

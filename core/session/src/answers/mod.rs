@@ -92,5 +92,5 @@ pub fn answer(question: AnyQuestion, engine: &Engine) -> Result<Vec<u8>, String>
 /// whole function on its first call: with all answers inlined into one, the first would be slow.
 #[inline(never)]
 fn encoded(question: impl Answerable, engine: &Engine) -> Result<Vec<u8>, String> {
-    wire::to_bytes(&question.answer(engine)?)
+    wire::to_bytes(&question.answer(engine)?).map_err(|error| error.to_string())
 }

@@ -129,7 +129,7 @@ impl Engine {
                 let stage = match link.as_deref().map(begin::player) {
                     None => Stage::Waiting,
                     Some(Ok(player)) => Stage::Replaying(Box::new(player)),
-                    Some(Err(why)) => return self.answer(id, Err(why)),
+                    Some(Err(error)) => return self.answer(id, Err(error.to_string())),
                 };
                 let assumed = Assumed::default();
                 let place = if number.is_some() { 0 } else { self.audits.jobs.len() };

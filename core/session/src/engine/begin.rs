@@ -16,15 +16,15 @@ use super::lines::abbreviate;
 use super::{CLUSTER_TAB, Engine, FastForward, Images};
 use crate::cluster_snapshot::Gatherer;
 use crate::memory::Memory;
-use crate::storage::backup;
-use crate::storage::records::{Meta, Records, Stored};
+use crate::storage::backup::{self, BackupError};
+use crate::storage::records::{Meta, Records, RecordsError, Stored};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::host::LogLevel;
 use vitrine_core::resp::show_requests;
 use vitrine_core::sim::kubernetes::accepts_gaps;
 use vitrine_core::sim::language::{
-    Command, Condition, Format, Outcome, PREFIX, Player, Printed, Remark, Scenario, Script, Source,
-    TIME_US_MAX, TimedCommand, When, Whom,
+    Command, Condition, Format, LinkError, Outcome, PREFIX, Player, Printed, Remark, Scenario, ScenarioError,
+    Script, Source, TIME_US_MAX, TimedCommand, When, Whom,
 };
 use vitrine_core::sim::model::{Deployment, Op};
 use vitrine_core::sim::setup::CONF_PATH;
@@ -43,6 +43,67 @@ const SHOWN_MAX: usize = 32;
 /// Shown instead of a failed hash check if the run comes from another version.
 const OTHER_VERSION_NOTE: &str =
     "Another version recorded this run, so its hash cannot tell whether the run is the same here.";
+
+/// Why a scenario or a link cannot be opened.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OpenError {
+    #[error(transparent)]
+    Link(#[from] LinkError),
+    #[error(transparent)]
+    Scenario(#[from] ScenarioError),
+    /// The simulator cannot create a world from the scenario's header.
+    #[error("{reason}")]
+    InvalidDeployment { reason: String },
+}
+
+/// Why a cluster cannot be restored from its nodes' files.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RestoreError {
+    #[error(transparent)]
+    Header(#[from] ScenarioError),
+    /// The simulator cannot create a world from the deployment and the files.
+    #[error("{reason}")]
+    InvalidDeployment { reason: String },
+    /// The simulator cannot put a node into its zone.
+    #[error("{reason}")]
+    InvalidZone { reason: String },
+}
+
+/// Why a saved cluster cannot be opened.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OpenBackupError {
+    #[error(transparent)]
+    Format(#[from] BackupError),
+    #[error("This saved cluster is damaged: {0}.")]
+    Damaged(#[from] RecordsError),
+    #[error("There is no cluster in this file.")]
+    NoCluster,
+    #[error(transparent)]
+    Restore(#[from] RestoreError),
+}
+
+/// Why a run cannot be exported.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ShareError {
+    /// The run cannot be expressed as a scenario.
+    #[error("{reason}")]
+    NoScenario { reason: String },
+    #[error(transparent)]
+    Link(#[from] LinkError),
+    /// The parser rejects the scenario's text.
+    #[error(
+        "Nothing was saved, because Vitrine could not open this run again: {}. \
+         Choose \"Save the cluster\", which has the data without the actions.",
+        without_advice(.cause)
+    )]
+    Unreadable { cause: ScenarioError },
+}
+
+/// Returns only the cause of an error. The parser's advice is about editing a file, which the user has not
+/// got.
+fn without_advice(error: &ScenarioError) -> &str {
+    error.message.split(": ").next().unwrap_or_default()
+}
 
 /// The origin of a world, and the remaining commands of its scenario.
 #[derive(Default)]
@@ -88,7 +149,7 @@ pub(super) struct Opened {
 }
 
 /// Parses scenario text or a link (a full URL, or the part after `#s=`).
-pub(super) fn read(text: &str) -> Result<Opened, String> {
+pub(super) fn read(text: &str) -> Result<Opened, OpenError> {
     // Editors on Windows add a byte-order mark.
     let text = text.trim_start_matches('\u{feff}').trim();
     // A scenario's own commands may contain the prefix, for example in a value.
@@ -100,11 +161,11 @@ pub(super) fn read(text: &str) -> Result<Opened, String> {
     };
     let (from, other_engine, source) = match link {
         Some(link) => {
-            let (source, warning) = Source::from_link(link).map_err(|error| error.to_string())?;
+            let (source, warning) = Source::from_link(link)?;
             ("From a link", warning.is_some(), source)
         }
         None => {
-            let source = Source::parse(text).map_err(|error| error.to_string())?;
+            let source = Source::parse(text)?;
             ("From a scenario", source.scenario.warning().is_some(), source)
         }
     };
@@ -127,13 +188,19 @@ fn entry_of_print(printed: Printed) -> TermEntry {
 }
 
 /// Returns the URL fragment of a link to a scenario.
+fn fragment_of(scenario: &Scenario) -> Result<String, LinkError> {
+    scenario.to_link().map(|link| format!("{URL_PREFIX}{link}"))
+}
+
+/// Like `fragment_of`, with the error as text for the page.
 pub(super) fn link_to(scenario: &Scenario) -> Result<String, String> {
-    scenario.to_link().map(|link| format!("{URL_PREFIX}{link}")).map_err(|error| error.to_string())
+    fragment_of(scenario).map_err(|error| error.to_string())
 }
 
 /// Creates a player that runs a scenario or a link in a separate world.
-pub(super) fn player(text: &str) -> Result<Player, String> {
-    let mut player = read(text)?.source.scenario.play()?;
+pub(super) fn player(text: &str) -> Result<Player, OpenError> {
+    let mut player =
+        read(text)?.source.scenario.play().map_err(|reason| OpenError::InvalidDeployment { reason })?;
     player.host_mut().run_apps_with(crate::code::runner());
     Ok(player)
 }
@@ -158,16 +225,16 @@ fn describe(from: &str, scenario: &Scenario) -> String {
 ///
 /// # Errors
 /// The text is not a valid scenario.
-pub fn deployment_of(text: &str, seed: u64) -> Result<Deployment, String> {
+pub fn deployment_of(text: &str, seed: u64) -> Result<Deployment, ScenarioError> {
     parse_header(text, seed).map(|head| head.deployment)
 }
 
 /// Parses a stored header. The scenario's steps, if any, assign the nodes to zones.
-fn parse_header(text: &str, seed: u64) -> Result<Scenario, String> {
+fn parse_header(text: &str, seed: u64) -> Result<Scenario, ScenarioError> {
     if text.is_empty() {
         return Ok(Scenario::new(Deployment::six_nodes(seed)));
     }
-    Scenario::parse(text).map_err(|error| error.to_string())
+    Scenario::parse(text)
 }
 
 /// Returns true if every process has started and none is loading. This defines readiness for a world without
@@ -201,11 +268,11 @@ impl Engine {
     ///
     /// # Errors
     /// The text is invalid. The message has the position.
-    pub fn open(text: &str, wait: bool) -> Result<Engine, String> {
+    pub fn open(text: &str, wait: bool) -> Result<Engine, OpenError> {
         Engine::of_opened(read(text)?, wait)
     }
 
-    pub(super) fn of_opened(opened: Opened, wait: bool) -> Result<Engine, String> {
+    pub(super) fn of_opened(opened: Opened, wait: bool) -> Result<Engine, OpenError> {
         let Opened { source, text, other_engine, .. } = opened;
         let mut engine = Engine::of_scenario(&source.scenario)?;
         engine.begin.script = engine.begin.scripted.then(|| source.script());
@@ -228,8 +295,9 @@ impl Engine {
     ///
     /// # Errors
     /// The world cannot be created.
-    pub(super) fn of_scenario(scenario: &Scenario) -> Result<Engine, String> {
-        let mut engine = Engine::with(scenario.world()?, scenario.deployment.seed, false);
+    pub(super) fn of_scenario(scenario: &Scenario) -> Result<Engine, OpenError> {
+        let world = scenario.world().map_err(|reason| OpenError::InvalidDeployment { reason })?;
+        let mut engine = Engine::with(world, scenario.deployment.seed, false);
         let begin = &mut engine.begin;
         begin.text = Scenario { title: scenario.title.clone(), ..Scenario::new(scenario.deployment.clone()) }
             .to_text();
@@ -251,14 +319,14 @@ impl Engine {
     ///
     /// # Errors
     /// The text is not a valid export.
-    pub fn open_backup(text: &str) -> Result<Engine, String> {
+    pub fn open_backup(text: &str) -> Result<Engine, OpenBackupError> {
         Engine::of_backup(backup::from_text(text)?)
     }
 
     /// Like [`Engine::open_backup`], for a backup that is already parsed.
-    pub(crate) fn of_backup(records: Records) -> Result<Engine, String> {
-        let world = records.into_world().map_err(|why| format!("This saved cluster is damaged: {why}."))?;
-        let mut engine = Engine::of_stored(&world.ok_or("There is no cluster in this file.")?)?;
+    pub(crate) fn of_backup(records: Records) -> Result<Engine, OpenBackupError> {
+        let stored = records.into_world()?.ok_or(OpenBackupError::NoCluster)?;
+        let mut engine = Engine::of_stored(&stored)?;
         let nodes = words::count(engine.world().setup().nodes.len(), "node", "nodes");
         engine.begin.opened = format!("From a saved cluster of {nodes}.");
         Ok(engine)
@@ -268,7 +336,7 @@ impl Engine {
     ///
     /// # Errors
     /// The stored data is invalid.
-    pub fn of_stored(stored: &Stored) -> Result<Engine, String> {
+    pub fn of_stored(stored: &Stored) -> Result<Engine, RestoreError> {
         let Meta { seed, runs, wall_us, cut_us, setup } = &stored.meta;
         let Scenario { format, mut deployment, steps, .. } = parse_header(setup, seed_of(seed))?;
         // With format 1, the line that accepts gaps is in a file, where the user may have deleted it.
@@ -293,8 +361,11 @@ impl Engine {
     ///
     /// # Errors
     /// A zone names an unknown node.
-    pub fn put_in_zones(&mut self, zones: impl IntoIterator<Item = Op>) -> Result<(), String> {
-        zones.into_iter().try_for_each(|zone| self.time.apply(zone).map(drop))
+    pub fn put_in_zones(&mut self, zones: impl IntoIterator<Item = Op>) -> Result<(), RestoreError> {
+        zones
+            .into_iter()
+            .try_for_each(|zone| self.time.apply(zone).map(drop))
+            .map_err(|reason| RestoreError::InvalidZone { reason })
     }
 
     /// Returns why a node failed to load its files, quoting its log. Returns `None` while all nodes run.
@@ -310,7 +381,7 @@ impl Engine {
         images: &Images,
         wall_us: u64,
         start_us: u64,
-    ) -> Result<Engine, String> {
+    ) -> Result<Engine, RestoreError> {
         let seed = deployment.seed;
         let formed = deployment.formation.is_some();
         let is_default = deployment == Deployment::six_nodes(seed);
@@ -324,7 +395,8 @@ impl Engine {
 
         // Only the first run forms the cluster. Later ones find it in the nodes' files.
         deployment.formation.take_if(|_| runs > 0);
-        let world = World::redeploy(vitrine_files::readiness::for_first_start(deployment), images, wall_us)?;
+        let world = World::redeploy(vitrine_files::readiness::for_first_start(deployment), images, wall_us)
+            .map_err(|reason| RestoreError::InvalidDeployment { reason })?;
 
         let mut engine = Engine::with_gatherer(gatherer, world, seed, true);
         engine.begin.text = text;
@@ -388,31 +460,28 @@ impl Engine {
 
     /// Exports the run so far as a link if `link` is set, and otherwise as scenario text. If `generated` is
     /// set, generated values replace the user's data and passwords.
-    pub fn share(&self, link: bool, generated: bool) -> Result<String, String> {
+    pub fn share(&self, link: bool, generated: bool) -> Result<String, ShareError> {
         self.share_in(Format::default(), link, generated)
     }
 
-    pub(super) fn share_in(&self, format: Format, link: bool, generated: bool) -> Result<String, String> {
+    pub(super) fn share_in(&self, format: Format, link: bool, generated: bool) -> Result<String, ShareError> {
+        let scenario =
+            self.recorded_scenario(format, generated).map_err(|reason| ShareError::NoScenario { reason })?;
+        if link {
+            return Ok(fragment_of(&scenario)?);
+        }
+        scenario.to_checked_text().map_err(|cause| ShareError::Unreadable { cause })
+    }
+
+    fn recorded_scenario(&self, format: Format, generated: bool) -> Result<Scenario, String> {
         // The secrets of a manifest never leave the page.
         let generated = generated || !Secrets::of(self.world()).is_empty();
         let scenario = if generated {
-            StandIn::new(self.world()).scenario().map_err(|why| why.to_string())
+            StandIn::new(self.world()).scenario().map_err(|why| why.to_string())?
         } else {
-            Scenario::of(self.world())
-        }?;
-        let scenario = Scenario { format, ..scenario };
-        if link {
-            return link_to(&scenario);
-        }
-
-        scenario.to_checked_text().map_err(|error| {
-            // Keep only the cause. The parser's advice is about editing a file, which the user has not got.
-            let cause = error.message.split(": ").next().unwrap_or_default();
-            format!(
-                "Nothing was saved, because Vitrine could not open this run again: {cause}. \
-                 Choose \"Save the cluster\", which has the data without the actions."
-            )
-        })
+            Scenario::of(self.world())?
+        };
+        Ok(Scenario { format, ..scenario })
     }
 
     /// Returns true if the world is ready to show: the cluster is up or, without a cluster, the nodes have

@@ -17,7 +17,7 @@
 //! Two special cases use the same playback: a *finding* is a failure that an audit found, and a *figure* is
 //! a run with a fixed end and a scrubber.
 
-use super::begin::{Opened, read};
+use super::begin::{OpenError, Opened, read};
 use super::figure::FirstPass;
 use super::pace::EVENTS_PER_BATCH;
 use super::{CLUSTER_TAB, Engine, Flow};
@@ -85,7 +85,7 @@ impl Engine {
     ///
     /// # Errors
     /// The text is invalid. The message has the position.
-    pub fn open_covered(text: &str) -> Result<Engine, String> {
+    pub fn open_covered(text: &str) -> Result<Engine, OpenError> {
         Engine::with_cover(read(text)?, text, Scout::new)
     }
 
@@ -93,14 +93,15 @@ impl Engine {
         mut opened: Opened,
         text: &str,
         scout: fn(&Scenario) -> Result<Scout, String>,
-    ) -> Result<Engine, String> {
+    ) -> Result<Engine, OpenError> {
         if opened.source.scenario.title.starts_with(vitrine_core::sim::testbed::FAILED_TEST) {
             // The test's author wants to see the moment of failure, with all panels.
             return Engine::of_opened(opened, true);
         }
 
         add_aftermath(&mut opened.source.scenario);
-        let scout = scout(&opened.source.scenario)?;
+        let scout =
+            scout(&opened.source.scenario).map_err(|reason| OpenError::InvalidDeployment { reason })?;
         let cover = Cover {
             title: opened.source.scenario.title.clone(),
             linked: opened.linked,
@@ -128,7 +129,7 @@ impl Engine {
     ///
     /// # Errors
     /// The text is invalid.
-    pub fn open_finding(text: &str) -> Result<Engine, String> {
+    pub fn open_finding(text: &str) -> Result<Engine, OpenError> {
         let mut engine = Engine::with_cover(read(text)?, text, Scout::of_finding)?;
         if let Some(covered) = &mut engine.covered {
             covered.plays_when_ready = true;

@@ -150,7 +150,8 @@ fn rehearsal(id: u32, text: &str, may_ask: bool) -> Result<Job, String> {
     }
 
     let cause = confs::in_lines(&lesson, text).map(|problem| problem.to_string());
-    let engine = Box::new(Engine::of_lesson(lesson.clone(), lesson.steps.len())?);
+    let engine =
+        Box::new(Engine::of_lesson(lesson.clone(), lesson.steps.len()).map_err(|error| error.to_string())?);
     Ok(Job { id, what: JobKind::Lesson { engine, cause, may_ask }, lesson: Some(lesson) })
 }
 

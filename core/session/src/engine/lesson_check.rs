@@ -4,6 +4,7 @@
 //! the simulator's behavior, and a lesson from an earlier release may work only on an older one.
 
 use super::Engine;
+use super::begin::OpenError;
 use super::lesson::fallback;
 use crate::code;
 use std::cell::Cell;
@@ -57,7 +58,7 @@ impl LessonCheck {
     ///
     /// # Errors
     /// The engine cannot be created.
-    pub fn new(text: &str) -> Result<LessonCheck, String> {
+    pub fn new(text: &str) -> Result<LessonCheck, OpenError> {
         let mut engine = Box::new(Engine::new(1)?);
         engine.rehearse(0, text, true);
         Ok(LessonCheck {

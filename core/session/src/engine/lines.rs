@@ -7,6 +7,7 @@
 //! A *tab* is a terminal: tab 0 is the cluster's, and tab n + 1 is that of node n. The file also handles a
 //! tab's completion, Ctrl-C, and the note on whether its last write could be lost.
 
+use super::lesson::result::journal::Spot;
 use super::{CLUSTER_TAB, Engine, FastForward, input};
 use crate::code;
 use crate::complete;
@@ -23,6 +24,16 @@ use vitrine_protocol::{Answer, Candidate, Completion, Syntax, TermEntry, TermKin
 
 /// The number of characters of code that the terminal shows.
 const CODE_CHARS_MAX: usize = 60;
+
+/// Why an action failed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ActionError {
+    /// The simulator did not accept it.
+    #[error("{reason}")]
+    Rejected { reason: String },
+    #[error("{node} refused to start: {reason}")]
+    RefusedToStart { node: String, reason: String },
+}
 
 impl Engine {
     /// Executes a command, and shows it with its result in a tab.
@@ -51,11 +62,15 @@ impl Engine {
     ///
     /// # Errors
     /// Why an action failed. The remaining ones are skipped.
-    pub fn act_all(&mut self, actions: Vec<Op>) -> Result<(), String> {
-        actions.into_iter().map(Command::from).try_for_each(|command| {
-            let shown = abbreviate(&command).unwrap_or_else(|| command.to_string());
-            self.run_shown(CLUSTER_TAB, shown, Ok(command)).map(drop)
-        })
+    pub fn act_all(&mut self, actions: Vec<Op>) -> Result<(), ActionError> {
+        for command in actions.into_iter().map(Command::from) {
+            self.show_command(CLUSTER_TAB, abbreviate(&command).unwrap_or_else(|| command.to_string()));
+            let before = (self.time.branch(), self.time.here());
+            let result = self.act(&command).inspect(|_| self.record_command(before, &command));
+            _ = self.show_result(CLUSTER_TAB, result.clone().map_err(|error| error.to_string()));
+            result?;
+        }
+        Ok(())
     }
 
     /// Echoes `shown`, executes the command if it was valid, and prints the result.
@@ -68,15 +83,18 @@ impl Engine {
         self.show_command(tab, shown);
         let before = (self.time.branch(), self.time.here());
         let result = match parsed {
-            Ok(command) => self.execute(tab, &command).inspect(|_| {
-                self.note_line(before, &command);
-                if let Some(lesson) = &mut self.lesson {
-                    lesson.on_command(&command, &self.time);
-                }
-            }),
+            Ok(command) => self.execute(tab, &command).inspect(|_| self.record_command(before, &command)),
             Err(why) => Err(why),
         };
         self.show_result(tab, result)
+    }
+
+    /// Records a command that has succeeded. It began at `before`.
+    fn record_command(&mut self, before: Spot, command: &Command) {
+        self.note_line(before, command);
+        if let Some(lesson) = &mut self.lesson {
+            lesson.on_command(command, &self.time);
+        }
     }
 
     fn show_command(&mut self, tab: u16, shown: String) {
@@ -117,10 +135,6 @@ impl Engine {
 
     /// Executes a parsed command. Returns the note to show, which may be empty.
     fn execute(&mut self, tab: u16, command: &Command) -> Result<String, String> {
-        // Acting in a shared run discards its remaining steps.
-        if matches!(command, Command::Act(_) | Command::Say { .. }) {
-            self.take_over();
-        }
         match command {
             Command::Time(time) => self.time_line(tab, time),
             Command::Again { line } => self.replay_with_command(tab, line).map(|()| String::new()),
@@ -136,21 +150,11 @@ impl Engine {
                 self.queues.wait(expectation);
                 Ok(String::new())
             }
-            Command::Act(op) => {
-                let done = self.terminals.console.execute(&mut self.time, command)?;
-                if matches!(op, Op::Heal { scope: Scope::Everything }) {
-                    self.cancel_queues("Cancelled by `heal`.");
-                }
-                if let Op::Start { node } = op
-                    && let Some(why) = self.refused(node)
-                {
-                    return Err(why);
-                }
-                // Only a fault's number is useful to the user: a client has a name, but a fault does not.
-                let fault = done.number.filter(|_| matches!(op, Op::Fault { .. }));
-                Ok(fault.map_or_else(|| self.follow_up_note(op), |n| format!("Type :end {n} to undo this.")))
-            }
+            Command::Act(_) => self.act(command).map_err(|error| error.to_string()),
             Command::Say { whom, .. } => {
+                // Like an action, this discards the remaining steps of a shared run.
+                self.take_over();
+
                 // The line runs in the cluster tab's own terminal, and may ask for confirmation. Detach the
                 // tab from any node, so that the answer goes there.
                 if *whom == Whom::Cluster
@@ -183,6 +187,25 @@ impl Engine {
         }
     }
 
+    /// Executes a `Command::Act`. Returns the note to show, which may be empty.
+    fn act(&mut self, command: &Command) -> Result<String, ActionError> {
+        // Acting in a shared run discards its remaining steps.
+        self.take_over();
+        let done = self.terminals.console.execute(&mut self.time, command);
+        let done = done.map_err(|reason| ActionError::Rejected { reason })?;
+        let Command::Act(op) = command else { return Ok(String::new()) };
+
+        match op {
+            Op::Heal { scope: Scope::Everything } => self.cancel_queues("Cancelled by `heal`."),
+            Op::Start { node } => self.check_started(node)?,
+            _ => {}
+        }
+
+        // Only a fault's number is useful to the user: a client has a name, but a fault does not.
+        let fault = done.number.filter(|_| matches!(op, Op::Fault { .. }));
+        Ok(fault.map_or_else(|| self.follow_up_note(op), |n| format!("Type :end {n} to undo this.")))
+    }
+
     /// Returns the note to show after an action that has no fault number.
     fn follow_up_note(&self, op: &Op) -> String {
         let world = self.world();
@@ -202,12 +225,14 @@ impl Engine {
         note.unwrap_or_default()
     }
 
-    /// Returns why a node refused to start, if it did.
-    fn refused(&self, node: &str) -> Option<String> {
-        let entry = self.time.world().node_entries().into_iter().find(|entry| entry.name == node)?;
-        match entry.process {
-            Life::Refused { reason } => Some(format!("{node} refused to start: {reason}")),
-            _ => None,
+    /// Fails if a node refused to start.
+    fn check_started(&self, node: &str) -> Result<(), ActionError> {
+        let entry = self.time.world().node_entries().into_iter().find(|entry| entry.name == node);
+        match entry.map(|entry| entry.process) {
+            Some(Life::Refused { reason }) => {
+                Err(ActionError::RefusedToStart { node: node.to_owned(), reason })
+            }
+            _ => Ok(()),
         }
     }
 

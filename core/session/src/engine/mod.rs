@@ -20,7 +20,7 @@ mod input;
 mod jobs;
 mod lesson;
 pub mod lesson_check;
-mod lines;
+pub mod lines;
 mod loads;
 mod on_call;
 mod pace;
@@ -44,7 +44,7 @@ pub(crate) use lesson::disclosure::Disclosure;
 
 use crate::cluster_snapshot::Gatherer;
 use crate::code;
-use crate::engine::begin::Beginning;
+use crate::engine::begin::{Beginning, OpenError};
 use crate::engine::durable::Durable;
 use crate::engine::frames::Sent;
 use crate::engine::pace::Pace;
@@ -139,16 +139,17 @@ impl Engine {
     ///
     /// # Errors
     /// The world cannot be created.
-    pub fn new(seed: u64) -> Result<Engine, String> {
+    pub fn new(seed: u64) -> Result<Engine, OpenError> {
         Engine::with_cost_model(seed, CostModel::default())
     }
 
     /// Creates the default cluster for a run that was recorded with this cost model.
-    fn with_cost_model(seed: u64, model: CostModel) -> Result<Engine, String> {
+    fn with_cost_model(seed: u64, model: CostModel) -> Result<Engine, OpenError> {
         let text = scenario_text(&seed_text(seed), SIX_NODES);
-        let mut scenario = Scenario::parse(&text).map_err(|error| error.to_string())?;
+        let mut scenario = Scenario::parse(&text)?;
         scenario.deployment.cost_model = model;
-        let mut engine = Engine::with(scenario.world()?, seed, false);
+        let world = scenario.world().map_err(|reason| OpenError::InvalidDeployment { reason })?;
+        let mut engine = Engine::with(world, seed, false);
         engine.begin.formed = true;
         engine.begin.text = text;
         Ok(engine)
@@ -316,7 +317,7 @@ impl Engine {
             ToEngine::Ready { id } => self.answer_when_ready(id),
             ToEngine::Scenario { id, text } => match begin::player(&text) {
                 Ok(player) => self.jobs.push_back(jobs::Job::scenario(id, player)),
-                Err(why) => self.answer(id, Err(why)),
+                Err(error) => self.answer(id, Err(error.to_string())),
             },
             ToEngine::CheckRunbook { id, text, inputs } => self.check_runbook(id, &text, *inputs),
             ToEngine::StopRunbook => self.jobs.iter().for_each(jobs::Job::stop_runbook),
@@ -343,7 +344,8 @@ impl Engine {
                 self.answer(id, Ok(Answer::State(Box::new(state))));
             }
             ToEngine::Share { id, link, generated, format } => {
-                self.answer(id, self.share_in(format, link, generated).map(Answer::Text))
+                let shared = self.share_in(format, link, generated).map_err(|error| error.to_string());
+                self.answer(id, shared.map(Answer::Text))
             }
         }
         Flow::Done

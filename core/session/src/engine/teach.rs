@@ -22,7 +22,8 @@ pub(super) struct Teaching {
 
 /// Serializes an answer for the page.
 fn packed(answer: Result<impl Serialize, String>) -> Result<Answer, String> {
-    Ok(Answer::ToQuestion(wire::to_bytes(&answer?)?.into()))
+    let bytes = wire::to_bytes(&answer?).map_err(|error| error.to_string())?;
+    Ok(Answer::ToQuestion(bytes.into()))
 }
 
 impl Engine {
@@ -30,14 +31,15 @@ impl Engine {
         let replaced = match what {
             Teach::Handout { text } => match HandoutRun::new(&text, &self.fallback) {
                 Ok(run) => self.teaching.handout.replace((id, Box::new(run))).map(|(id, _)| id),
-                Err(why) => return self.answer(id, Err(why)),
+                Err(error) => return self.answer(id, Err(error.to_string())),
             },
             Teach::Judge { link } => match Replay::of_link(&link) {
                 Ok(replay) => self.teaching.result.replace((id, Box::new(replay))).map(|(id, _)| id),
-                Err(why) => return self.answer(id, Err(why)),
+                Err(error) => return self.answer(id, Err(error.to_string())),
             },
             Teach::Heading { link } => {
-                return self.answer(id, packed(Record::from_link(&link).map(|record| record.heading)));
+                let record = Record::from_link(&link).map_err(|error| error.to_string());
+                return self.answer(id, packed(record.map(|record| record.heading)));
             }
             Teach::CloseHandout => {
                 self.teaching.pictures.clear();
@@ -67,7 +69,7 @@ impl Engine {
         {
             let id = *id;
             self.teaching.result = None;
-            self.answer(id, packed(verdict));
+            self.answer(id, packed(verdict.map_err(|error| error.to_string())));
         }
         self.teaching.handout.is_some() || self.teaching.result.is_some()
     }
@@ -84,7 +86,7 @@ pub(super) fn asked<A: serde::de::DeserializeOwned>(engine: &mut Engine, what: T
         _ => None,
     });
     match answer.expect("it is answered")? {
-        Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
+        Answer::ToQuestion(bytes) => wire::from_bytes(&bytes).map_err(|error| error.to_string()),
         other => panic!("{other:?}"),
     }
 }

@@ -145,13 +145,15 @@ pub(super) fn bring(files: &[(&str, &[u8])]) -> (FileImport, FilesState) {
 
 /// The world of the first offer.
 pub(super) fn open(files: &mut FileImport) -> Result<Engine, String> {
-    if let Some(engine) = files.open(1, 0, 4)? {
+    if let Some(engine) = files.open(1, 0, 4).map_err(|error| error.to_string())? {
         return Ok(*engine);
     }
     loop {
         match files.step() {
             FilesProgress::More => {}
-            FilesProgress::Made(1, made) => return made.map(|engine| *engine),
+            FilesProgress::Made(1, made) => {
+                return made.map(|engine| *engine).map_err(|error| error.to_string());
+            }
             _ => panic!("nothing is made"),
         }
     }

@@ -62,12 +62,23 @@ pub struct Stored {
     pub images: Images,
 }
 
+/// Why the records of a store are inconsistent.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RecordsError {
+    #[error("`{key}` does not name a node's file")]
+    InvalidName { key: String },
+    #[error("{}'s {} has {actual} bytes instead of {expected}", .name.node, .name.path)]
+    WrongLength { name: Name, actual: u64, expected: u64 },
+    #[error("{}'s {} has {}, which does not fit into memory", .name.node, .name.path, words::bytes(*.len))]
+    TooLarge { name: Name, len: u64 },
+}
+
 impl Records {
     /// Assembles the stored world, if there is one.
     ///
     /// # Errors
     /// The records are inconsistent. The message names the file.
-    pub fn into_world(self) -> Result<Option<Stored>, String> {
+    pub fn into_world(self) -> Result<Option<Stored>, RecordsError> {
         let Some(meta) = self.meta else { return Ok(None) };
 
         let mut blocks_by_file: BTreeMap<u32, Vec<(u32, Vec<u8>)>> = BTreeMap::new();
@@ -78,11 +89,10 @@ impl Records {
         let mut stored = Stored { meta, names: BTreeMap::new(), images: BTreeMap::new() };
         for (key, record) in self.names {
             let Some(name) = Name::from_key(&key) else {
-                return Err(format!("`{key}` does not name a node's file"));
+                return Err(RecordsError::InvalidName { key });
             };
             let blocks = blocks_by_file.remove(&record.id).unwrap_or_default();
-            let bytes = join_blocks(blocks, record.len)
-                .map_err(|why| format!("{}'s {} {why}", name.node, name.path))?;
+            let bytes = join_blocks(&name, blocks, record.len)?;
             stored.images.entry(name.node.clone()).or_default().insert(name.path.clone(), bytes);
             stored.names.insert(name, record);
         }
@@ -94,18 +104,18 @@ impl Records {
 ///
 /// # Errors
 /// They do not make a file of this length. That is checked before any memory is allocated.
-fn join_blocks(blocks: Vec<(u32, Vec<u8>)>, len: u64) -> Result<Vec<u8>, String> {
+fn join_blocks(name: &Name, blocks: Vec<(u32, Vec<u8>)>, len: u64) -> Result<Vec<u8>, RecordsError> {
     let mut end = 0;
     for (index, bytes) in &blocks {
         end = end.max(u64::from(*index) * BLOCK_LEN) + bytes.len() as u64;
     }
     if end != len {
-        return Err(format!("has {end} bytes instead of {len}"));
+        return Err(RecordsError::WrongLength { name: name.clone(), actual: end, expected: len });
     }
 
     let mut file = Vec::new();
     if len > IMAGE_LEN_MAX as u64 || file.try_reserve_exact(len as usize).is_err() {
-        return Err(format!("has {}, which does not fit into memory", words::bytes(len)));
+        return Err(RecordsError::TooLarge { name: name.clone(), len });
     }
     for (index, bytes) in blocks {
         // A block of zeros may be missing, as in a sparse file.
@@ -139,13 +149,13 @@ mod tests {
     fn inconsistent_records_are_rejected() {
         let mut short = records();
         short.blocks.pop();
-        assert!(short.into_world().unwrap_err().contains("A1's redis.conf has"));
+        assert!(short.into_world().unwrap_err().to_string().contains("A1's redis.conf has"));
         let mut huge = records();
         huge.blocks[1].0.1 = u32::MAX;
         huge.names[0].1.len = u64::from(u32::MAX) * BLOCK_LEN + 2;
-        assert!(huge.into_world().unwrap_err().contains("does not fit into memory"));
+        assert!(huge.into_world().unwrap_err().to_string().contains("does not fit into memory"));
         let mut nameless = records();
         nameless.names[0].0 = "redis.conf".into();
-        assert!(nameless.into_world().unwrap_err().contains("`redis.conf` does not name"));
+        assert!(nameless.into_world().unwrap_err().to_string().contains("`redis.conf` does not name"));
     }
 }

@@ -45,8 +45,13 @@ struct Response {
 
 #[component]
 pub fn Figure(props: &Props) -> Html {
-    let parsed =
-        use_memo((), |()| address::current().get("control").map(|it| Control::parse(&it)).transpose());
+    let parsed = use_memo((), |()| {
+        address::current()
+            .get("control")
+            .map(|it| Control::parse(&it))
+            .transpose()
+            .map_err(|error| error.to_string())
+    });
     let control = (*parsed).clone().ok().flatten();
     let chosen = use_state_eq(|| 0);
     let has_played = use_state_eq(|| false);

@@ -3,10 +3,9 @@
 //! The desk runs the incident's simulation. `Request` is its protocol.
 
 use crate::state::act::Act;
-use crate::state::asking::ask;
+use crate::state::asking::{ask, decoded};
 use serde::de::DeserializeOwned;
 use vitrine_protocol::on_call::Request;
-use vitrine_protocol::questions::answer_of;
 use vitrine_protocol::{ToEngine, wire};
 use yew::Callback;
 
@@ -17,7 +16,7 @@ pub fn request<A: DeserializeOwned>(
     done: impl FnOnce(Result<A, String>) + 'static,
 ) {
     let request = wire::to_bytes(request).unwrap_or_default().into();
-    ask(act, move |id| ToEngine::OnCall { id, request }, move |answer| done(answer.and_then(answer_of)));
+    ask(act, move |id| ToEngine::OnCall { id, request }, move |answer| done(decoded(answer)));
 }
 
 /// Cancels all requests, and frees the incident's simulation.

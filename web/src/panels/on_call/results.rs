@@ -12,7 +12,7 @@ use std::collections::VecDeque;
 use vitrine_protocol::on_call::Request;
 use vitrine_protocol::on_call::attempt::Attempt;
 use vitrine_protocol::on_call::table::{
-    COLUMNS, RESULT, Rejection, Row, admit, attempts_in, incident_in, to_csv,
+    COLUMNS, RESULT, Rejection, Row, UnreadableLink, admit, attempts_in, incident_in, to_csv,
 };
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
@@ -38,8 +38,8 @@ pub struct Results {
     /// Counts the verifications, so that late rows of an earlier one are dropped.
     number: u32,
     rows: Vec<Row>,
-    /// The attempts still to verify. An error stands for a link that could not be read.
-    waiting: VecDeque<Result<Attempt, String>>,
+    /// The attempts still to verify.
+    waiting: VecDeque<Result<Attempt, UnreadableLink>>,
     total: usize,
     /// The source of a custom incident's trusted text. It has its own field, because a student could put a
     /// forged class link among the results.
@@ -58,7 +58,7 @@ impl Results {
 
         match self.waiting.pop_front() {
             None => {}
-            Some(Err(why)) => done(row(Attempt::default(), Err(Rejection::Invalid(why)))),
+            Some(Err(error)) => done(row(Attempt::default(), Err(Rejection::Invalid(error.to_string())))),
             Some(Ok(attempt)) => spawn_local(async move {
                 let trusted = match &attempt.file {
                     Some(file) => route::find_incident(file).await,
@@ -131,7 +131,7 @@ impl Component for Results {
                 );
                 desk::close(&ctx.props().act);
                 let found = attempts_in(&self.text);
-                self.error = found.as_ref().err().cloned().unwrap_or_default();
+                self.error = found.as_ref().err().map(ToString::to_string).unwrap_or_default();
                 self.waiting = found.unwrap_or_default().into();
                 (self.number, self.total, self.rows) = (self.number + 1, self.waiting.len(), Vec::new());
                 self.verify_next(ctx);

@@ -143,7 +143,8 @@ pub fn class_link(file: Option<&str>, text: &str, class: &str) -> Result<String,
 }
 
 pub fn result_link(attempt: &Attempt) -> Result<String, String> {
-    Ok(format!("{}{RESULT}{}", address::current().bare().with(ON_CALL, ""), attempt.to_link()?))
+    let packed = attempt.to_link().map_err(|error| error.to_string())?;
+    Ok(format!("{}{RESULT}{packed}", address::current().bare().with(ON_CALL, "")))
 }
 
 /// Returns the attempt of this history entry.

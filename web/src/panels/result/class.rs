@@ -74,7 +74,8 @@ impl ClassTable {
             ));
         }
 
-        self.links = links_in(&self.text, RESULT)?.into_iter().map(str::to_owned).collect();
+        let links = links_in(&self.text, RESULT).map_err(|error| error.to_string())?;
+        self.links = links.into_iter().map(str::to_owned).collect();
         Ok(())
     }
 

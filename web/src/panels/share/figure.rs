@@ -77,7 +77,7 @@ pub fn FigureForm(props: &Props) -> Html {
         }
         { match &url {
             Ok(url) => field("figure-embed", "HTML for the figure", address::iframe(url, title, HEIGHT)),
-            Err(why) => html! { <p class="al" id="figure-refused" role="alert">{ with_code(why) }</p> },
+            Err(error) => html! { <p class="al" id="figure-refused" role="alert">{ with_code(&error.to_string()) }</p> },
         } }
     </> }
 }

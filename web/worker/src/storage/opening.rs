@@ -83,7 +83,7 @@ pub async fn open(tab: Tab, lock: Lock) -> Opened {
     // A stalled read is not retried: the next one would wait behind it.
     let read = async |store: Store| read_with_progress(store).await.transpose();
     let records = with_retries(&store, read).await.and_then(|read| read.ok_or_else(|| NOT_RESPONDING.into()));
-    match records.and_then(Records::into_world) {
+    match records.and_then(|records| records.into_world().map_err(|error| error.to_string())) {
         Ok(world) => Opened::Owned { store, world },
         Err(why) => Opened::Unreadable { store, why },
     }

@@ -76,8 +76,20 @@ pub fn commands(lines: &Lines) -> impl Iterator<Item = (u32, &str)> {
     trimmed.filter(|(_, text)| !text.is_empty() && !text.starts_with('#'))
 }
 
+/// Why `$master(A1)` or `$replica(A1)` names no node.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RoleError {
+    #[error("there is no node `{node}`")]
+    UnknownNode { node: String },
+    #[error("the shard of {node} has no {role}")]
+    Vacant { node: String, role: String },
+}
+
+/// Takes a role and a node, and returns the name of the node that has this role in its shard.
+pub type FindRole<'a> = &'a dyn Fn(&str, &str) -> Result<String, RoleError>;
+
 /// Replaces `$master(A1)` and `$replica(A1)` by the name that `find` returns for the role and the node.
-pub fn with_roles(text: &str, find: &dyn Fn(&str, &str) -> Result<String, String>) -> Result<String, String> {
+pub fn with_roles(text: &str, find: FindRole<'_>) -> Result<String, RoleError> {
     let mut text = text.to_owned();
     for role in ROLES {
         let start = format!("${role}(");
@@ -220,17 +232,16 @@ impl Incident {
     }
 
     /// Parses the retest for a world in which the learner has added these nodes.
-    pub fn retest_steps(
-        &self,
-        added: &[String],
-        find: &dyn Fn(&str, &str) -> Result<String, String>,
-    ) -> Result<Vec<Step>, Problem> {
+    pub fn retest_steps(&self, added: &[String], find: FindRole<'_>) -> Result<Vec<Step>, Problem> {
         // The retest parses only after the lines that define its nodes. Those get the line number 0, so that
         // they can be dropped afterwards.
         let mut lines: Lines = self.scenario_lines.iter().map(|(_, text)| (0, text.clone())).collect();
         lines.extend(added.iter().map(|name| (0, format!("add-node {}", show_name(name)))));
         for (line, text) in &self.retest {
-            lines.push((*line, with_roles(text, find).map_err(|why| Problem::new(*line, why))?));
+            lines.push((
+                *line,
+                with_roles(text, find).map_err(|error| Problem::new(*line, error.to_string()))?,
+            ));
         }
         Ok(parse_scenario(&lines)?.1.into_iter().filter(|step| step.line > 0).collect())
     }

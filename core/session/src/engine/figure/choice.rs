@@ -13,7 +13,7 @@ use vitrine_protocol::figure::{Choice, Scope, Setting};
 
 /// Applies a choice. Fails if the run would not really have the value that its button shows.
 pub fn apply(choice: &Choice, scenario: &mut Scenario) -> Result<(), String> {
-    let setting = Setting::named(&choice.name)?;
+    let setting = Setting::named(&choice.name).map_err(|error| error.to_string())?;
     let refusal = |why: &str| format!("`{}` cannot be changed, because {why}.", choice.name);
     let conflict = scenario.steps.iter().find_map(|step| match &step.what {
         Command::Act(op) => conflict_with_op(setting, op),

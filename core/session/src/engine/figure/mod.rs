@@ -48,12 +48,12 @@ impl Engine {
     /// Opens the shared run again from its text, with the reader's choice of a setting if there is one.
     fn figure_run(&mut self, choice: Option<&Choice>) -> Result<(), String> {
         let text = &self.covered.as_ref().ok_or("There is no shared run.")?.text;
-        let mut opened = read(text)?;
+        let mut opened = read(text).map_err(|error| error.to_string())?;
         if let Some(choice) = choice {
             choice::apply(choice, &mut opened.source.scenario)?;
         }
 
-        let mut engine = Engine::with_cover(opened, text, Scout::new)?;
+        let mut engine = Engine::with_cover(opened, text, Scout::new).map_err(|error| error.to_string())?;
         if let Some(covered) = &mut engine.covered {
             covered.figure = Some(FirstPass::Playback);
         }

@@ -19,7 +19,7 @@ fn choice(name: &str, value: &str) -> Option<Choice> {
 }
 
 fn at_rest(text: &str, choice: Option<Choice>) -> Result<Engine, String> {
-    let mut engine = Engine::open_covered(text)?;
+    let mut engine = Engine::open_covered(text).map_err(|error| error.to_string())?;
     engine.figure_run(choice.as_ref())?;
     while engine.advance(&|| 0.0, 1.0) {}
 

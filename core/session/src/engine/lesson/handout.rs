@@ -11,10 +11,12 @@
 use super::LessonPhase;
 use super::fallback::Fallback;
 use crate::engine::Engine;
+use crate::engine::begin::OpenError;
 use crate::memory::Memory;
 use std::rc::Rc;
 use vitrine_core::sim::timeline::Timeline;
 use vitrine_protocol::lesson::TaskState;
+use vitrine_protocol::lesson::markdown::Problem;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 use vitrine_protocol::teach::{Picture, Played, PlayedStep};
 use vitrine_protocol::{FromWorker, TermEntry};
@@ -38,11 +40,21 @@ pub struct HandoutRun {
     pub worlds: Vec<Engine>,
 }
 
+/// Why a lesson has no handout.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum HandoutError {
+    #[error("{problem}")]
+    InvalidLesson { problem: Problem },
+    #[error(transparent)]
+    Open(#[from] OpenError),
+}
+
 impl HandoutRun {
     /// # Errors
     /// The text is not a valid lesson.
-    pub fn new(text: &str, fallback: &Fallback) -> Result<HandoutRun, String> {
-        let lesson = fallback.apply(&Lesson::parse(text).map_err(|problem| problem.to_string())?);
+    pub fn new(text: &str, fallback: &Fallback) -> Result<HandoutRun, HandoutError> {
+        let lesson = Lesson::parse(text).map_err(|problem| HandoutError::InvalidLesson { problem })?;
+        let lesson = fallback.apply(&lesson);
         Ok(HandoutRun {
             engine: Engine::of_lesson(lesson.clone(), 0)?,
             lesson,

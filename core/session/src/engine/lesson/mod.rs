@@ -32,6 +32,7 @@ pub mod trial;
 mod wording;
 
 use super::{CLUSTER_TAB, Engine, Flow};
+use crate::engine::begin::OpenError;
 use detour::Detour;
 use forecast::Forecast;
 use hold::{Hold, WAITS_FOR_ANSWER};
@@ -245,7 +246,7 @@ impl Engine {
     ///
     /// # Errors
     /// The world cannot be created.
-    pub fn of_lesson(lesson: Rc<Lesson>, step: usize) -> Result<Engine, String> {
+    pub fn of_lesson(lesson: Rc<Lesson>, step: usize) -> Result<Engine, OpenError> {
         let mut engine = Engine::of_scenario(&lesson.world)?;
         let then = if step > 0 { LessonPhase::Autoplay { to: step } } else { LessonPhase::Learning };
         engine.lesson = Some(LessonRun::new(lesson, 0, false, then));
@@ -254,7 +255,8 @@ impl Engine {
 
     /// Creates the world in which the user does a lesson, on an older model if it is known to need one.
     fn world_for_learner(&self, lesson: &Rc<Lesson>, step: usize) -> Result<Engine, String> {
-        let mut engine = Engine::of_lesson(self.fallback.apply(lesson), step)?;
+        let mut engine =
+            Engine::of_lesson(self.fallback.apply(lesson), step).map_err(|error| error.to_string())?;
         engine.lesson.iter_mut().for_each(|run| run.may_fall_back = true);
         Ok(engine)
     }

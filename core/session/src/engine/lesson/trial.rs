@@ -433,16 +433,18 @@ impl Trial {
                 Strategy::AsWritten => lesson.steps.len(),
                 _ => strategy.must_fail_step().unwrap_or(0),
             };
-            Engine::of_lesson(lesson.clone(), first_step).map(|engine| {
-                self.learner = Some(SimulatedLearner {
-                    engine,
-                    lesson,
-                    strategy,
-                    reads_until_us: None,
-                    ran: OrdSet::new(),
-                    before_cheat: None,
+            Engine::of_lesson(lesson.clone(), first_step)
+                .map(|engine| {
+                    self.learner = Some(SimulatedLearner {
+                        engine,
+                        lesson,
+                        strategy,
+                        reads_until_us: None,
+                        ran: OrdSet::new(),
+                        before_cheat: None,
+                    })
                 })
-            })
+                .map_err(|error| error.to_string())
         };
 
         // Report one problem per line. A finding starts with "Line 12:".

@@ -127,7 +127,7 @@ fn a_shared_run_is_the_same_to_the_last_byte_wherever_it_is_opened() {
 
 #[test]
 fn open_and_share_errors_have_a_message() {
-    let refused = |text: &str| Engine::open(text, true).err().expect(text);
+    let refused = |text: &str| Engine::open(text, true).err().expect(text).to_string();
     assert!(refused("#s=AQ").contains("is incomplete or was changed"), "{}", refused("#s=AQ"));
     assert!(refused("#s=\u{1f600}").contains("this is not a valid link"), "{}", refused("#s=\u{1f600}"));
     assert!(refused(&format!("#s={}", "A".repeat(70_000))).contains("too many for a link"));

@@ -24,7 +24,8 @@ fn all(wrong: Vec<String>) {
 
 /// Does a lesson to its end as its text says; gives how much was done, and in how many virtual seconds.
 fn done(lesson: &Rc<Lesson>) -> Result<(u32, u64), String> {
-    let mut engine = Engine::of_lesson(lesson.clone(), lesson.steps.len())?;
+    let mut engine =
+        Engine::of_lesson(lesson.clone(), lesson.steps.len()).map_err(|error| error.to_string())?;
     while engine.lesson_setup_result().is_none() {
         engine.advance_in_background();
         if engine.world().events() > EVENTS_MAX {

@@ -232,7 +232,7 @@ fn a_backup_warns_exactly_if_opening_it_loses_keys() {
 fn a_cluster_that_has_not_formed_is_not_saved() {
     let mut engine = Engine::new(1).unwrap();
     pass(&mut engine, 0);
-    let refusal = Export::new(&engine, BackupContents::Data).err().unwrap();
+    let refusal = Export::new(&engine, BackupContents::Data).err().unwrap().to_string();
     assert!(refusal.contains("still forming"), "{refusal}");
 }
 
@@ -270,10 +270,10 @@ fn a_backup_past_its_limit_is_refused_by_writer_and_reader() {
     let len = save(&engine, BackupContents::Disks).len() as u64;
     let save_within = |len_max| {
         let export = Export::new(&engine, BackupContents::Disks).unwrap().with_len_max(len_max);
-        export.collect::<Result<String, String>>()
+        export.collect::<Result<String, _>>()
     };
     assert!(save_within(len).is_ok());
-    let refusal = save_within(len - 1).unwrap_err();
+    let refusal = save_within(len - 1).unwrap_err().to_string();
     assert!(refusal.contains("Nothing was saved") && refusal.contains("Save the cluster"), "{refusal}");
 
     let file = InputFile::from_source("cluster.vitrine.json", Rc::new(Padded(SAVED_CLUSTER_LEN_MAX + 1)));
@@ -296,14 +296,14 @@ fn a_scenario_opens_up_to_its_limit_and_is_not_saved_beyond() {
     assert_eq!(replayed_hash(&dropped("run.vitrine", &text, PageFile::Scenario)), hash(&mut engine));
 
     echo(&mut engine, 200);
-    let refusal = engine.share(false, false).unwrap_err();
+    let refusal = engine.share(false, false).unwrap_err().to_string();
     assert!(refusal.contains("Nothing was saved") && refusal.contains("Save the cluster"), "{refusal}");
 }
 
 /// Finds the largest size that `save` accepts by bisection, and calls `reopen` for every accepted one.
-fn reopens_up_to_limit(
+fn reopens_up_to_limit<E>(
     too_large: usize,
-    save: impl Fn(usize) -> Result<String, String>,
+    save: impl Fn(usize) -> Result<String, E>,
     reopen: impl Fn(&str, usize),
 ) -> usize {
     assert!(save(too_large).is_err());
@@ -361,7 +361,7 @@ fn a_link_with_a_line_too_long_to_read_is_not_made() {
     let mut engine = started(ONE_SERVER);
     run(&mut engine, &format!("SET zeros \"{}\"", r"\x00".repeat(600_000)));
     for is_link in [true, false] {
-        let refusal = engine.share(is_link, false).unwrap_err();
+        let refusal = engine.share(is_link, false).unwrap_err().to_string();
         assert!(refusal.contains("a line can have at most"), "{refusal}");
     }
 }

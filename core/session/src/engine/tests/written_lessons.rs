@@ -18,7 +18,8 @@ fn one_step(lines: &str) -> String {
 
 /// Returns the lesson at the start of a step, or at its end, with all earlier steps executed as written.
 fn at_step(text: &str, step: usize) -> Result<Engine, String> {
-    let mut engine = Engine::of_lesson(Lesson::parse(text).unwrap(), step)?;
+    let mut engine =
+        Engine::of_lesson(Lesson::parse(text).unwrap(), step).map_err(|error| error.to_string())?;
     loop {
         match engine.lesson_setup_result() {
             Some(result) => return result.map(|()| engine),

@@ -25,6 +25,32 @@ use vitrine_protocol::shared::words;
 /// About how much text one piece has, in bytes.
 const PIECE_LEN: usize = 1 << 20;
 
+/// Why a cluster cannot be saved.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ExportError {
+    #[error("The cluster is still forming. Let it run until it is ready, then save it.")]
+    StillForming,
+    /// The simulator cannot hand over the data in a node's memory.
+    #[error("{reason}")]
+    Handover { reason: String },
+    #[error(
+        "Nothing was saved: the file would exceed {}, so Vitrine could not open it again. {}",
+        words::bytes(*.len_max),
+        smaller_alternative(*.contents)
+    )]
+    TooLarge { len_max: u64, contents: BackupContents },
+}
+
+/// Says how to get a smaller file than one with these contents.
+fn smaller_alternative(contents: BackupContents) -> &'static str {
+    match contents {
+        BackupContents::Data => {
+            "Choose \"Save as real servers\", which is compressed, or remove replicas first."
+        }
+        BackupContents::Disks => "Choose \"Save the cluster\", which omits the AOF's history.",
+    }
+}
+
 /// Where the bytes of a file come from.
 enum Origin {
     /// The node's disk, including its page cache.
@@ -90,9 +116,9 @@ impl Export {
     ///
     /// # Errors
     /// A new cluster has not formed yet. It would never form after being restored.
-    pub fn new(engine: &Engine, contents: BackupContents) -> Result<Export, String> {
+    pub fn new(engine: &Engine, contents: BackupContents) -> Result<Export, ExportError> {
         if vitrine_files::readiness::is_forming(engine.world()) && engine.starting() {
-            return Err("The cluster is still forming. Let it run until it is ready, then save it.".into());
+            return Err(ExportError::StillForming);
         }
 
         let world = engine.world().unobserved();
@@ -107,7 +133,10 @@ impl Export {
                 // A node that is down or still loading has its data only in its files.
                 let is_serving = world.node(name).is_some_and(|node| !node.status().loading);
                 // This keeps the remaining TTLs, because a restored node's clock is the world's.
-                let memory = is_serving.then(|| world.hand_over(name, engine.wall_us())).transpose()?;
+                let memory = is_serving
+                    .then(|| world.hand_over(name, engine.wall_us()))
+                    .transpose()
+                    .map_err(|reason| ExportError::Handover { reason })?;
                 let config = config_at_restart(&world, name, memory.as_ref());
 
                 risks.extend(risk_at_restart(&world, *index, memory.as_ref(), &config));
@@ -167,25 +196,12 @@ impl Export {
         }
         true
     }
-
-    fn too_large(&self) -> String {
-        let remedy = match self.contents {
-            BackupContents::Data => {
-                "Choose \"Save as real servers\", which is compressed, or remove replicas first."
-            }
-            BackupContents::Disks => "Choose \"Save the cluster\", which omits the AOF's history.",
-        };
-        let limit = words::bytes(self.len_max);
-        format!(
-            "Nothing was saved: the file would exceed {limit}, so Vitrine could not open it again. {remedy}"
-        )
-    }
 }
 
 impl Iterator for Export {
-    type Item = Result<String, String>;
+    type Item = Result<String, ExportError>;
 
-    fn next(&mut self) -> Option<Result<String, String>> {
+    fn next(&mut self) -> Option<Result<String, ExportError>> {
         let mut encoder = self.encoder.take()?;
         let mut has_more = true;
         while has_more && encoder.text.len() < PIECE_LEN {
@@ -198,7 +214,7 @@ impl Iterator for Export {
         let piece = std::mem::take(&mut encoder.text);
         self.len += piece.len() as u64;
         if self.len > self.len_max {
-            return Some(Err(self.too_large()));
+            return Some(Err(ExportError::TooLarge { len_max: self.len_max, contents: self.contents }));
         }
         self.encoder = has_more.then_some(encoder);
         Some(Ok(piece))

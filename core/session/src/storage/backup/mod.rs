@@ -6,7 +6,7 @@
 
 mod export;
 
-pub use export::Export;
+pub use export::{Export, ExportError};
 
 use crate::storage::durable_snapshot::FileRecord;
 use crate::storage::records::{Meta, Records};
@@ -17,6 +17,27 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::borrow::Cow;
 use vitrine_collections::OrderBy;
+
+const NOT_A_BACKUP: &str = "This file is not a cluster saved by Vitrine";
+
+/// Why a text is not a saved cluster.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum BackupError {
+    #[error("This saved cluster is truncated. Copy or download it again.")]
+    Truncated,
+    /// `reason` is the message of `serde_json`.
+    #[error("{NOT_A_BACKUP}: {reason}.")]
+    InvalidJson { reason: String },
+    #[error("{NOT_A_BACKUP}: it contains no database `{DATABASE}`.")]
+    NoDatabase,
+    #[error(
+        "A newer version of Vitrine saved this file (format {version}; this page reads {VERSION}): \
+         reload the page for the newest version."
+    )]
+    NewerVersion { version: u32 },
+    #[error("{NOT_A_BACKUP}: block ({file_id}, {index}): {cause}.")]
+    InvalidBlock { file_id: u32, index: u32, cause: base64::DecodeError },
+}
 
 #[derive(Deserialize)]
 struct Database<'a> {
@@ -92,33 +113,31 @@ pub fn to_text(records: &Records) -> String {
 ///
 /// # Errors
 /// The text is not a valid export. The message has the position.
-pub fn from_text(text: &str) -> Result<Records, String> {
+pub fn from_text(text: &str) -> Result<Records, BackupError> {
     let text = text.trim_start_matches('\u{feff}');
-    let no_store = |why: String| format!("This file is not a cluster saved by Vitrine: {why}.");
-    let databases: Vec<Database> = serde_json::from_str(text).map_err(|error| match error.is_eof() {
-        true => "This saved cluster is truncated. Copy or download it again.".to_owned(),
-        false => no_store(error.to_string()),
-    })?;
+    let invalid_json = |error: serde_json::Error| BackupError::InvalidJson { reason: error.to_string() };
+    let databases: Vec<Database> = serde_json::from_str(text)
+        .map_err(|error| if error.is_eof() { BackupError::Truncated } else { invalid_json(error) })?;
     let Some(database) = databases.into_iter().find(|database| database.name == DATABASE) else {
-        return Err(no_store(format!("it contains no database `{DATABASE}`")));
+        return Err(BackupError::NoDatabase);
     };
     if database.version > VERSION {
-        return Err(format!(
-            "A newer version of Vitrine saved this file (format {}; this page reads {VERSION}): reload the page for the newest version.",
-            database.version
-        ));
+        return Err(BackupError::NewerVersion { version: database.version });
     }
 
     let Stores { meta, names, blocks } = database.stores;
     let world = meta.into_iter().find(|(key, _)| key == WORLD).map(|(_, value)| value);
-    let meta: Option<Meta> =
-        world.map(serde_json::from_value).transpose().map_err(|e| no_store(e.to_string()))?;
+    let meta: Option<Meta> = world.map(serde_json::from_value).transpose().map_err(invalid_json)?;
 
     let mut records = Records { meta, ..Records::default() };
     records.names = names.into_iter().map(|(key, (id, len))| (key, FileRecord { id, len })).collect();
-    for (key, bytes) in blocks {
-        let bytes = STANDARD.decode(&*bytes.u8).map_err(|e| no_store(format!("block {key:?}: {e}")))?;
-        records.blocks.push((key, bytes));
+    for ((file_id, index), bytes) in blocks {
+        let bytes = STANDARD.decode(&*bytes.u8).map_err(|cause| BackupError::InvalidBlock {
+            file_id,
+            index,
+            cause,
+        })?;
+        records.blocks.push(((file_id, index), bytes));
     }
     records.blocks.order_by_key(|(key, _)| *key);
     Ok(records)
@@ -150,7 +169,7 @@ mod tests {
                 "block (0, 0)",
             ),
         ] {
-            let refused = from_text(text).unwrap_err();
+            let refused = from_text(text).unwrap_err().to_string();
             assert!(refused.contains(why), "{text}: {refused}");
         }
     }

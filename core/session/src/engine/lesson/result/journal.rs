@@ -205,7 +205,10 @@ impl Engine {
                     .into(),
             );
         }
-        if run.own && Engine::new(self.seed)?.world().setup() != self.world().setup() {
+        if run.own
+            && Engine::new(self.seed).map_err(|error| error.to_string())?.world().setup()
+                != self.world().setup()
+        {
             return Err("This lesson ran in a cluster that you set up yourself.".into());
         }
         if let Some(why) = run.journal.obstacle(&self.time) {
@@ -230,6 +233,6 @@ impl Engine {
     /// # Errors
     /// Why this run cannot be replayed, as a message for the user.
     pub(in crate::engine) fn result_link(&self, heading: Heading) -> Result<String, String> {
-        self.lesson_record(heading)?.to_link()
+        self.lesson_record(heading)?.to_link().map_err(|error| error.to_string())
     }
 }

@@ -9,12 +9,27 @@ use vitrine_protocol::teach::Heading;
 /// The format version. It changes when an older link would be interpreted differently.
 const VERSION: &str = "1";
 const FIRST_WORD: &str = "result ";
-pub(super) const OTHER_VERSION: &str =
-    "Another version of Vitrine made this link, or it was changed. Open it on the site where it was made.";
-const TOO_LONG: &str = "The text of this lesson and your actions are too long for a link. Do the lesson again with fewer \
-                        or shorter commands, or ask your teacher for a shorter lesson.";
-const DAMAGED: &str =
-    "This link is incomplete or was changed, so it proves nothing. Ask for the whole link again.";
+
+/// Why a record cannot be read from a link, or written to one.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ResultLinkError {
+    #[error(
+        "Another version of Vitrine made this link, or it was changed. Open it on the site where it was made."
+    )]
+    OtherVersion,
+    #[error("This link is incomplete or was changed, so it proves nothing. Ask for the whole link again.")]
+    Damaged,
+    #[error("This link contains no result.")]
+    NoResult,
+    #[error(
+        "The text of this lesson and your actions are too long for a link. Do the lesson again with fewer \
+         or shorter commands, or ask your teacher for a shorter lesson."
+    )]
+    TooLong,
+    /// `serde_json` cannot write the record.
+    #[error("{reason}")]
+    Serialization { reason: String },
+}
 
 /// Something that happened in a lesson. Steps, tasks and answers count from 0.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,22 +83,23 @@ fn first_cost_model() -> u32 {
 impl Record {
     /// # Errors
     /// The record is too long for a link.
-    pub fn to_link(&self) -> Result<String, String> {
-        let json = serde_json::to_string(self).map_err(|error| error.to_string())?;
-        text_to_link(&format!("{FIRST_WORD}{VERSION}\n{json}")).map_err(|_| TOO_LONG.to_owned())
+    pub fn to_link(&self) -> Result<String, ResultLinkError> {
+        let json = serde_json::to_string(self)
+            .map_err(|error| ResultLinkError::Serialization { reason: error.to_string() })?;
+        text_to_link(&format!("{FIRST_WORD}{VERSION}\n{json}")).map_err(|_| ResultLinkError::TooLong)
     }
 
     /// # Errors
-    /// Why the link cannot be read, as a message for the user.
-    pub fn from_link(link: &str) -> Result<Record, String> {
+    /// The link is damaged, or holds no result of this version.
+    pub fn from_link(link: &str) -> Result<Record, ResultLinkError> {
         let text = text_from_link(link).map_err(|error| match error {
-            LinkError::Version { .. } => OTHER_VERSION.to_owned(),
-            _ => DAMAGED.to_owned(),
+            LinkError::Version { .. } => ResultLinkError::OtherVersion,
+            _ => ResultLinkError::Damaged,
         })?;
         match text.strip_prefix(FIRST_WORD).and_then(|rest| rest.split_once('\n')) {
-            Some((VERSION, json)) => serde_json::from_str(json).map_err(|_| DAMAGED.to_owned()),
-            Some(_) => Err(OTHER_VERSION.to_owned()),
-            None => Err("This link contains no result.".into()),
+            Some((VERSION, json)) => serde_json::from_str(json).map_err(|_| ResultLinkError::Damaged),
+            Some(_) => Err(ResultLinkError::OtherVersion),
+            None => Err(ResultLinkError::NoResult),
         }
     }
 }

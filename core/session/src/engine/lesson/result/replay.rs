@@ -7,7 +7,8 @@
 //! `Replay::poll` advances to each entry's position, executes its move, and evaluates the lesson's checks.
 
 use super::journal::acts;
-use super::record::{Entry, Move, OTHER_VERSION, Record};
+use super::record::{Entry, Move, Record, ResultLinkError};
+use crate::engine::begin::OpenError;
 use crate::engine::lesson::step::StepRun;
 use crate::engine::lesson::{LessonPhase, LessonRun};
 use crate::engine::pace::EVENTS_PER_BATCH;
@@ -18,13 +19,26 @@ use vitrine_core::cost::CostModel;
 use vitrine_core::sim::language::{Command, model_of_engine, parse_line};
 use vitrine_core::sim::model::Op;
 use vitrine_protocol::lesson::TaskState;
+use vitrine_protocol::lesson::markdown::Problem;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 use vitrine_protocol::teach::{Outcome, StepVerdict, Verdict};
 
 /// The maximum number of events in a replay. `US_MAX` limits its virtual time to a year.
 const EVENTS_MAX: u64 = 20_000_000;
 const US_MAX: u64 = 365 * 86_400_000_000;
-const TOO_LONG: &str = "This run is too long to replay here.";
+
+/// Why a result cannot be replayed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ReplayError {
+    #[error(transparent)]
+    Link(#[from] ResultLinkError),
+    #[error("The lesson in this link cannot be read. {problem}")]
+    InvalidLesson { problem: Problem },
+    #[error("This run is too long to replay here.")]
+    TooLong,
+    #[error(transparent)]
+    Open(#[from] OpenError),
+}
 
 /// A replay in progress.
 pub struct Replay {
@@ -51,14 +65,14 @@ fn missing(step: &StepRun) -> String {
 
 impl Replay {
     /// # Errors
-    /// Why the link cannot be replayed, as a message for the user.
-    pub fn of_link(link: &str) -> Result<Replay, String> {
+    /// The link or its lesson cannot be read, or its run is too long.
+    pub fn of_link(link: &str) -> Result<Replay, ReplayError> {
         let Record { heading, engine: recorded_by, cost_model, own_seed, entries } = Record::from_link(link)?;
-        let cost_model = CostModel::numbered(cost_model).ok_or(OTHER_VERSION)?;
-        let lesson = Lesson::parse(&heading.text)
-            .map_err(|problem| format!("The lesson in this link cannot be read. {problem}"))?;
+        let cost_model = CostModel::numbered(cost_model).ok_or(ResultLinkError::OtherVersion)?;
+        let lesson =
+            Lesson::parse(&heading.text).map_err(|problem| ReplayError::InvalidLesson { problem })?;
         if entries.iter().any(|Entry(step, at_us, _)| *step > EVENTS_MAX || *at_us > US_MAX) {
-            return Err(TOO_LONG.into());
+            return Err(ReplayError::TooLong);
         }
 
         let mut engine = match own_seed {
@@ -93,10 +107,10 @@ impl Replay {
     }
 
     /// Runs while there is time. Returns the verdict once all moves are replayed.
-    pub fn poll(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Verdict, String>> {
+    pub fn poll(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Verdict, ReplayError>> {
         while has_time() {
             if self.engine.world().events() > EVENTS_MAX {
-                return Some(Err(TOO_LONG.into()));
+                return Some(Err(ReplayError::TooLong));
             }
             if self.entries.is_empty() || self.verdict.differs {
                 self.close_step();
