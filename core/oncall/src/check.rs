@@ -6,7 +6,7 @@
 use crate::debrief::clues;
 use crate::judge::{Reference, follow, judge, recover};
 use crate::moves::Operator;
-use crate::shift::Shift;
+use crate::shift::{Shift, ShiftError};
 use std::rc::Rc;
 use vitrine_audit::retest::inapplicable;
 use vitrine_core::sim::language::show_name;
@@ -26,12 +26,30 @@ const HINTS: usize = 3;
 pub(crate) enum Defect {
     /// Doing nothing passes.
     NeedsNoRepair(String),
-    Other(String),
+    /// A mistake in one line.
+    InLine(Problem),
+    /// A complaint about the incident as a whole.
+    General(String),
 }
 
-impl<T: ToString> From<T> for Defect {
-    fn from(why: T) -> Defect {
-        Defect::Other(why.to_string())
+impl From<Problem> for Defect {
+    fn from(problem: Problem) -> Defect {
+        Defect::InLine(problem)
+    }
+}
+
+impl From<String> for Defect {
+    fn from(text: String) -> Defect {
+        Defect::General(text)
+    }
+}
+
+impl From<ShiftError> for Defect {
+    fn from(error: ShiftError) -> Defect {
+        match error {
+            ShiftError::InvalidIncident { problem } => Defect::InLine(problem),
+            ShiftError::TooManyMoves | ShiftError::MoveFailed { .. } => Defect::General(error.to_string()),
+        }
     }
 }
 
@@ -84,7 +102,7 @@ impl Trials {
     }
 
     async fn must_fail(&mut self, operator: &Operator, what: &str) -> Result<(), String> {
-        self.passes(operator, what).await.map(|text| self.problems.extend(text.map(Defect::Other)))
+        self.passes(operator, what).await.map(|text| self.problems.extend(text.map(Defect::General)))
     }
 
     /// Executes a block of commands on a copy of `start`, and returns that copy. Records a problem if that
@@ -107,13 +125,13 @@ impl Trials {
     }
 
     /// Every failure of an `audit` rule must apply to the setup at the alert.
-    async fn check_audit_rules(&mut self) -> Result<(), String> {
+    async fn check_audit_rules(&mut self) -> Result<(), Defect> {
         let run = &self.start.run;
         let limits = &run.incident.rules.audit_limits;
         let has_limit = limits.max_outage_us.is_some() || limits.max_lost.is_some();
         if has_limit && run.incident.rules.audit.is_none() {
             let why = "`audit max-outage` and `audit max-lost` test nothing alone. Add failures, as in `audit kill`, or use `limit` for the retest.";
-            self.problems.push(Defect::Other(why.into()));
+            self.problems.push(Defect::General(why.into()));
         }
 
         let mut missing = inapplicable(&run.world, run.incident.rules.audit.as_deref().unwrap_or_default());
@@ -122,7 +140,7 @@ impl Trials {
             // Such a server shows its size and settings only once the solution has brought it back.
             let mut operator = self.start.clone();
             let solution = run.incident.solutions.first().cloned().unwrap_or_default();
-            follow(&mut operator, &solution, true).await.map_err(|problem| problem.to_string())?;
+            follow(&mut operator, &solution, true).await?;
             let recovered = recover(&operator.run).await?.run;
             missing = inapplicable(&recovered.world, &missing);
         }
@@ -136,7 +154,7 @@ impl Trials {
         Ok(())
     }
 
-    async fn run(&mut self) -> Result<(), String> {
+    async fn run(&mut self) -> Result<(), Defect> {
         self.check_audit_rules().await?;
         let start = self.start.clone();
         let incident = self.start.run.incident.clone();
@@ -164,7 +182,8 @@ impl Trials {
         self.try_shortcuts(&start, "").await?;
         for block in &incident.wrong_moves {
             if let Some(operator) = self.after(block).await {
-                self.must_fail(&operator, &format!("Line {}: this wrong move", first_line(block))).await?;
+                let passes = self.passes(&operator, "this wrong move").await?;
+                self.problems.extend(passes.map(|text| Problem::new(first_line(block), text).into()));
             }
         }
         Ok(())
@@ -179,7 +198,10 @@ pub fn problems_task(text: Rc<str>, seed: u64) -> Task<'static, Vec<String>> {
 /// Returns the problems of the variant with this seed. If there are none, its solutions pass, and its wrong
 /// moves, doing nothing, FLUSHALL and stopping the application fail.
 pub async fn problems(text: &str, seed: u64) -> Vec<String> {
-    let message = |(Defect::NeedsNoRepair(text) | Defect::Other(text))| text;
+    let message = |defect| match defect {
+        Defect::InLine(problem) => problem.to_string(),
+        Defect::NeedsNoRepair(text) | Defect::General(text) => text,
+    };
     defects(text, seed).await.into_iter().map(message).collect()
 }
 
@@ -204,6 +226,6 @@ pub(crate) async fn defects(text: &str, seed: u64) -> Vec<Defect> {
     }
     trials.problems.extend(clues(&trials.start.run).await.err().map(Defect::from));
     let result = trials.run().await;
-    trials.problems.extend(result.err().map(Defect::Other));
+    trials.problems.extend(result.err());
     trials.problems
 }

@@ -15,7 +15,7 @@ use vitrine_protocol::on_call::table::{Outcome, Replayed};
 /// Its incident has a mistake, or it exceeds a limit.
 pub async fn replay(attempt: Attempt) -> Result<Replayed, String> {
     let is_other_engine = model_of_engine(attempt.engine).is_none();
-    let mut shift = Shift::open(attempt).await?;
+    let mut shift = Shift::open(attempt).await.map_err(|error| error.to_string())?;
     let outcome = match shift.attempt.moves.last().map(String::as_str) {
         Some(GIVE_UP) => Outcome::GaveUp,
         _ if shift.is_over => Outcome::Resolved,

@@ -38,7 +38,8 @@ async fn respond(open_shift: &mut Option<Box<Shift>>, request: Request) -> Respo
     match request {
         Request::Open(attempt) => {
             *open_shift = None;
-            encoded(&open_shift.insert(Box::new(Shift::open(attempt).await?)).screen())
+            let shift = Shift::open(attempt).await.map_err(|error| error.to_string())?;
+            encoded(&open_shift.insert(Box::new(shift)).screen())
         }
         Request::Perform(lines) => {
             let shift = open_shift.as_mut().ok_or(NONE_OPEN)?;
@@ -53,9 +54,10 @@ async fn respond(open_shift: &mut Option<Box<Shift>>, request: Request) -> Respo
         Request::Host(name) => encoded(&open_shift.as_ref().ok_or(NONE_OPEN)?.host(&name)?),
         Request::Debrief => encoded(&open_shift.as_mut().ok_or(NONE_OPEN)?.debrief().await?),
         Request::Replay(attempt) => encoded(&class::replay(attempt).await),
-        Request::FromFinding(report, finding_index) => encoded(
-            &crate::finding::incident_of(&report, finding_index).await.map_err(|error| error.to_string())?,
-        ),
+        Request::FromFinding(report, finding_index) => {
+            let incident = crate::finding::incident_of(&report, finding_index).await;
+            encoded(&incident.map_err(|error| error.to_string())?)
+        }
         Request::Close => encoded(&()),
     }
 }

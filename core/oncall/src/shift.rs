@@ -10,6 +10,7 @@ use crate::run::Run;
 use std::rc::Rc;
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::{CONF_LEN_MAX, engine_hash, model_of_engine};
+use vitrine_protocol::lesson::markdown::Problem;
 use vitrine_protocol::on_call::Judgment;
 use vitrine_protocol::on_call::attempt::{Attempt, GIVE_UP, HINT, MOVES_MAX, RESOLVE};
 use vitrine_protocol::on_call::incident::Incident;
@@ -27,6 +28,18 @@ pub(crate) struct Made {
     pub at_us: u64,
     /// `None` for a hint, and for asking for a verdict.
     pub effect: Option<Effect>,
+}
+
+/// Why an attempt cannot be opened.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ShiftError {
+    #[error("An attempt has at most {MOVES_MAX} commands.")]
+    TooManyMoves,
+    #[error("{problem}")]
+    InvalidIncident { problem: Problem },
+    /// [`Shift::perform`] failed for one of the attempt's moves.
+    #[error("{reason}")]
+    MoveFailed { reason: String },
 }
 
 #[derive(Clone)]
@@ -50,20 +63,20 @@ impl Shift {
     ///
     /// # Errors
     /// The incident has a mistake, or the attempt exceeds a limit.
-    pub async fn open(mut attempt: Attempt) -> Result<Shift, String> {
+    pub async fn open(mut attempt: Attempt) -> Result<Shift, ShiftError> {
         let moves = std::mem::take(&mut attempt.moves);
         if moves.len() > MOVES_MAX + REPORTS_MAX + 1 {
-            return Err(format!("An attempt has at most {MOVES_MAX} commands."));
+            return Err(ShiftError::TooManyMoves);
         }
 
+        let invalid = |problem| ShiftError::InvalidIncident { problem };
         // A saved attempt must replay on the simulation model that it was recorded with.
-        let mut incident =
-            Incident::parse(&attempt.text, attempt.seed).map_err(|problem| problem.to_string())?;
+        let mut incident = Incident::parse(&attempt.text, attempt.seed).map_err(invalid)?;
         match model_of_engine(attempt.engine) {
             Some(newest) => incident.world.limit_model(newest),
             None => attempt.engine = engine_hash(),
         }
-        let run = Run::until_alert(Rc::new(incident)).await.map_err(|problem| problem.to_string())?;
+        let run = Run::until_alert(Rc::new(incident)).await.map_err(invalid)?;
         let is_cluster = run.world.nodes().flatten().any(|node| node.config().cluster_enabled);
         let mut shift = Shift {
             attempt,
@@ -81,7 +94,7 @@ impl Shift {
             if shift.is_over {
                 break;
             }
-            shift.perform(line).await?;
+            shift.perform(line).await.map_err(|reason| ShiftError::MoveFailed { reason })?;
         }
         Ok(shift)
     }

@@ -159,7 +159,7 @@ impl Subject<'_> {
         // The judge's audit ignores lost settings. If the repair has goals for those, they distinguish it
         // from the bare one instead.
         if !self.choose_audit(repair, bare.filter(|_| repair.goals.is_empty()), &mut draft).await {
-            return Err("The fix does not help.".into());
+            return Err(Defect::General("The fix does not help.".into()));
         }
         let text = draft.complete(run, repair, bare).await;
         defects(&text, 0).await.into_iter().next().map_or(Ok(text), Err)
@@ -167,8 +167,8 @@ impl Subject<'_> {
 
     /// Plays a story up to its alert, and returns the incident for the first repair that passes the check.
     async fn with_story(&self, story: &Story) -> Result<String, Defect> {
-        let incident = Incident::parse(&Draft::new(self, story).outline(), 0).map_err(|it| it.text)?;
-        let run = Run::until_alert(Rc::new(incident)).await.map_err(|it| it.text)?;
+        let incident = Incident::parse(&Draft::new(self, story).outline(), 0)?;
+        let run = Run::until_alert(Rc::new(incident)).await?;
         let blockers = repair::blockers(self);
         let mut bare_repairs = Vec::new();
         // Other flaws are fixed only if they are in the way.
@@ -186,7 +186,7 @@ impl Subject<'_> {
         }
 
         // No fix works, so the exercise only asks to restore the service.
-        let mut result = Err("the setup does not recover".into());
+        let mut result = Err(Defect::General("the setup does not recover".into()));
         for bare in bare_repairs.iter().flatten() {
             if result.is_err() {
                 result = self.with_repair(story, &run, bare, None).await;
@@ -206,12 +206,9 @@ impl Subject<'_> {
         let fix = self.finding.fix.as_ref().map(|fix| fix.title.clone());
         match defect {
             Defect::NeedsNoRepair(_) => IncidentError::NeedsNoRepair { fix },
-            Defect::Other(why) => {
-                // The user never sees the draft that the line number refers to.
-                let why =
-                    why.strip_prefix("Line ").and_then(|it| it.split_once(": ")).map_or(&*why, |it| it.1);
-                IncidentError::NoSolution { defect: why.to_owned(), fix }
-            }
+            // The user never sees the draft that the line number refers to.
+            Defect::InLine(problem) => IncidentError::NoSolution { defect: problem.text, fix },
+            Defect::General(defect) => IncidentError::NoSolution { defect, fix },
         }
     }
 }
