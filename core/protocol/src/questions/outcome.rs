@@ -18,6 +18,8 @@ pub struct Outcome {
     pub harm: String,
     /// The rest of the headline.
     pub title: String,
+    /// Whether the title only says that no load is running.
+    pub is_idle: bool,
     /// The cause, or why nothing was lost.
     pub cause: String,
     /// The requests that have failed since the fault.

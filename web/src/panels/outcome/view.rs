@@ -15,7 +15,7 @@ const LINE_LEN: usize = 36;
 
 /// Returns a headline that says that every node is up, if the engine only reports that there is no load.
 fn all_up(outcome: &Outcome, cluster: &Cluster) -> Option<Outcome> {
-    let is_idle = outcome.title == IDLE && outcome.harm.is_empty() && outcome.cause.is_empty();
+    let is_idle = outcome.is_idle && outcome.harm.is_empty() && outcome.cause.is_empty();
     if !is_idle || cluster.present().any(|(_, node)| node.process != Process::Up) {
         return None;
     }

@@ -65,7 +65,7 @@ use crate::widgets::markup::icon;
 use crate::widgets::restart_notice;
 use vitrine_protocol::diagram::Diagram;
 use vitrine_protocol::model::{Cluster, NodeIndex, Phase, Traffic};
-use vitrine_protocol::questions::outcome::{Experience, IDLE, Outcome};
+use vitrine_protocol::questions::outcome::{Experience, Outcome};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -162,7 +162,7 @@ pub fn Stage(props: &Props) -> Html {
     });
     // Beside a lesson's card, omit the headline that says there is no load. It would distract from the card.
     let has_card = props.plain && !props.has_cover;
-    let news = known(&experience).filter(|it| !has_card || it.title != IDLE || !it.harm.is_empty());
+    let news = known(&experience).filter(|it| !has_card || !it.is_idle || !it.harm.is_empty());
     // The status line usually says this, but a phone and the Client view have none.
     let lacks_status = calls.window().is_some() || (!bar && !props.plain);
     let starting = (props.phase != Phase::Live && lacks_status)

@@ -24,6 +24,8 @@ use vitrine_data::numbers::names;
 /// A candidate for the headline.
 pub struct Finding {
     pub title: String,
+    /// Whether the title only says that no load is running.
+    pub is_idle: bool,
     /// A second sentence for the title of an alarm. If `None`, the ranking chooses one.
     pub aside: Option<String>,
     /// Empty if the evidence shows none.
@@ -32,7 +34,7 @@ pub struct Finding {
 
 impl Finding {
     pub fn new(title: impl Into<String>, cause: impl Into<String>) -> Finding {
-        Finding { title: title.into(), aside: None, cause: cause.into() }
+        Finding { title: title.into(), is_idle: false, aside: None, cause: cause.into() }
     }
 
     pub fn with_aside(self, aside: impl Into<String>) -> Finding {

@@ -47,7 +47,8 @@ impl Answerable for Experience {
 
         // A first visit returns here, so the code of the rules can load on demand.
         if impact.episode.is_none() && !has_clients && !has_losses && !has_past && symptoms.is_quiet() {
-            return Ok(Outcome { title: idle_text(engine).into(), ..Outcome::default() });
+            let title = idle_text(engine);
+            return Ok(Outcome { title: title.into(), is_idle: !title.is_empty(), ..Outcome::default() });
         }
         Ok(report::outcome(engine, &impact, &symptoms, &ledger))
     }

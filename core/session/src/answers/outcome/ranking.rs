@@ -101,6 +101,8 @@ pub struct Headline {
     pub harm: String,
     /// The sentence of a notice, or the aside of an alarm.
     pub title: String,
+    /// Whether the title only says that no load is running.
+    pub is_idle: bool,
     pub cause: String,
 }
 
@@ -116,12 +118,13 @@ pub fn headline(evidence: &Evidence<'_>) -> Headline {
     if tone == Tone::Notice {
         // A notice must not hide a loss, except in a lesson, which has moved on to its next step.
         let loss = fate::loss(evidence).filter(|_| !evidence.engine.has_lesson_run());
-        return Headline { harm: loss.map(|it| it.title).unwrap_or_default(), title: first.title, cause };
+        let harm = loss.map(|it| it.title).unwrap_or_default();
+        return Headline { harm, title: first.title, is_idle: first.is_idle, cause };
     }
 
     let mut asides = rules.filter(|rule| rule.tone == Tone::AlarmOrAside);
     let aside = first.aside.or_else(|| Some(asides.find_map(|rule| (rule.find)(evidence))?.title));
-    Headline { harm: first.title, title: aside.unwrap_or_default(), cause }
+    Headline { harm: first.title, title: aside.unwrap_or_default(), is_idle: false, cause }
 }
 
 /// Shortens a cause to the room that it has, without ending in the middle of a statement.

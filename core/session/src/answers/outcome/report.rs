@@ -24,7 +24,7 @@ pub fn outcome(engine: &Engine, impact: &Impact, symptoms: &Symptoms, ledger: &S
         return during_question(&evidence);
     }
 
-    let Headline { harm, title, cause } = ranking::headline(&evidence);
+    let Headline { harm, title, is_idle, cause } = ranking::headline(&evidence);
     let episode = impact.episode.as_ref().filter(|episode| episode.at_us >= allowed.causes_from_us);
     let before_us = episode.and_then(|episode| episode.at_us.checked_sub(BEFORE_US));
     let before_us = before_us.filter(|&us| us >= evidence.world.setup().start_us);
@@ -32,6 +32,7 @@ pub fn outcome(engine: &Engine, impact: &Impact, symptoms: &Symptoms, ledger: &S
     Outcome {
         harm,
         title,
+        is_idle,
         cause,
         errors: impact.recent_errors(),
         lost: disclosed(ledger.lost),

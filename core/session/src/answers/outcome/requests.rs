@@ -420,7 +420,9 @@ fn without_load(evidence: &Evidence<'_>) -> Option<Finding> {
     }
 
     let story = evidence.story();
-    (!evidence.idle_text().is_empty() || !story.is_empty()).then(|| Finding::new(evidence.idle_text(), story))
+    let title = evidence.idle_text();
+    let is_idle = !title.is_empty();
+    (is_idle || !story.is_empty()).then(|| Finding { is_idle, ..Finding::new(title, story) })
 }
 
 /// Returns the sentence for an outage in which clients waited for a master's pod to return.

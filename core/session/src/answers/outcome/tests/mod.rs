@@ -49,9 +49,11 @@ fn lossy() -> Engine {
 fn play_says_that_no_load_is_running() {
     let mut engine = world(CLUSTER, 8000);
     assert_eq!(told(&mut engine, Experience).unwrap().title, super::IDLE);
+    assert!(told(&mut engine, Experience).unwrap().is_idle);
     let outcome = after(&mut engine, "crash A1", 8);
     assert_eq!(outcome.title, "A1 lost power. A2 took over.");
     assert_eq!(outcome.cause, format!("A majority of the 3 masters elected A2. {}", super::IDLE));
+    assert!(!outcome.is_idle);
     assert!(outcome.steps.is_empty() && outcome.before_us.is_some());
 }
 
