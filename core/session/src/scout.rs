@@ -13,7 +13,7 @@ use vitrine_core::sim::language::{Command, Player, Scenario, TimeCommand, TimedC
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
-use vitrine_protocol::cover::words::clause;
+use vitrine_protocol::cover::words::{self, clause};
 use vitrine_protocol::cover::{Happening, LEAD_US, Moment, Outline};
 use vitrine_protocol::model::TapeMark;
 
@@ -39,7 +39,7 @@ impl Opening {
     fn of(happening: &Happening) -> Opening {
         match happening {
             Happening::Fault(..) => Opening::Fault,
-            Happening::Command(_) => Opening::Command,
+            Happening::Command { .. } => Opening::Command,
             _ => Opening::Nothing,
         }
     }
@@ -208,14 +208,14 @@ impl Scout {
         let outline = &mut self.outline;
         match what {
             Happening::Fault(..) => outline.faults += 1,
-            Happening::Command(_) => outline.commands += 1,
+            Happening::Command { .. } => outline.commands += 1,
             Happening::Takeover(_) => outline.takeovers += 1,
             Happening::Repair(..) | Happening::Loss(_) => {}
         }
         let alike = outline.moments.iter().filter(|moment| discriminant(&moment.what) == discriminant(&what));
         if alike.count() < MOMENTS_MAX {
             outline.moments.push(Moment { at_us, what });
-        } else if self.opening == Opening::Command || !matches!(what, Happening::Command(_)) {
+        } else if self.opening == Opening::Command || !matches!(what, Happening::Command { .. }) {
             // If the run has faults, the cover page does not need its commands.
             outline.gaps_from_us.get_or_insert(at_us);
         }
@@ -286,7 +286,7 @@ fn happening_of_action(action: &Op) -> Option<Happening> {
         | Op::Install { .. }
         | Op::AddNode { .. }
         | Op::Upload { .. }
-        | Op::CopyFile { .. } => Happening::Command(clause(action)),
+        | Op::CopyFile { .. } => words::command(action),
         Op::Start { .. } | Op::Resume { .. } | Op::Heal { .. } | Op::HealDns | Op::EndFault { .. } => {
             Happening::Repair(action_mark(action)?.0, clause(action))
         }

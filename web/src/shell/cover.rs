@@ -66,7 +66,7 @@ impl CoverState {
         self.run.as_ref().is_some_and(|run| {
             let last =
                 run.outline.moments.iter().rfind(|moment| (run.start_us..=now_us).contains(&moment.at_us));
-            !last.is_some_and(|last| matches!(last.what, Happening::Command(_)))
+            !last.is_some_and(|last| matches!(last.what, Happening::Command { .. }))
         })
     }
 

@@ -96,7 +96,11 @@ pub enum Happening {
     /// A fault ends, or a node is started.
     Repair(TapeMark, String),
     /// A command is typed, a workload begins, or slots are moved.
-    Command(String),
+    Command {
+        text: String,
+        /// Whether it is AUTH. A summary begins with that only if nothing else was typed.
+        is_login: bool,
+    },
     /// The named replica is promoted to master.
     Takeover(String),
     /// The number of acknowledged writes lost so far.

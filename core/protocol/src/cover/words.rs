@@ -21,14 +21,17 @@ const CLAUSE_CHARS_MAX: usize = 90;
 const FIRST_WORDS: [&str; 9] =
     ["the", "nothing", "everything", "message", "messages", "power", "bits", "connections", "slots"];
 
-/// The description of AUTH. A summary begins with it only if nothing else was typed.
-const LOGS_IN: &str = "Someone logs in";
+/// Describes an action that is neither a fault nor a repair.
+pub fn command(op: &Op) -> Happening {
+    let is_login = matches!(op, Op::TypeLine { line, .. } if is_login(line));
+    Happening::Command { text: clause(op), is_login }
+}
 
 /// An action as a sentence in the present tense, without its full stop.
 pub fn clause(op: &Op) -> String {
     let text = match op {
         Op::Fault { fault, .. } => fault_clause(fault),
-        Op::TypeLine { line, .. } if is_login(line) => LOGS_IN.to_owned(),
+        Op::TypeLine { line, .. } if is_login(line) => "Someone logs in".to_owned(),
         Op::TypeLine { line, .. } => {
             format!(
                 "Someone types `{}`",
@@ -79,7 +82,9 @@ fn fault_clause(fault: &FaultKind) -> String {
 /// Describes one event of a run, without a full stop.
 pub fn happening(what: &Happening) -> String {
     match what {
-        Happening::Fault(_, text) | Happening::Repair(_, text) | Happening::Command(text) => text.clone(),
+        Happening::Fault(_, text) | Happening::Repair(_, text) | Happening::Command { text, .. } => {
+            text.clone()
+        }
         Happening::Takeover(node) => format!("{node} takes over"),
         Happening::Loss(count) => format!("{} lost", amount(*count, "write is", "writes are")),
     }
@@ -113,14 +118,14 @@ fn causes(outline: &Outline, room: usize) -> Vec<String> {
     for moment in &outline.moments {
         match &moment.what {
             Happening::Fault(mark, text) => faults.push((*mark, text.clone())),
-            Happening::Command(text) => commands.push(text),
+            Happening::Command { text, is_login } => commands.push((text, *is_login)),
             _ => {}
         }
     }
 
     // The summary begins with the first command that is not a login.
-    let skipped = commands.iter().position(|text| *text != LOGS_IN).unwrap_or(0);
-    let command = commands.get(skipped).copied();
+    let skipped = commands.iter().position(|(_, is_login)| !is_login).unwrap_or(0);
+    let command = commands.get(skipped).map(|(text, _)| *text);
     let later = outline.commands.saturating_sub(skipped + 1);
 
     // Faults that have their own mark are the serious ones.
@@ -238,7 +243,7 @@ mod tests {
         let typed = |lines: &[&str]| {
             let moment = |line: &&str| {
                 let action = Op::TypeLine { terminal: 0, line: (*line).into() };
-                Moment { at_us: 0, what: Happening::Command(clause(&action)) }
+                Moment { at_us: 0, what: command(&action) }
             };
             story(&Outline {
                 moments: lines.iter().map(moment).collect(),

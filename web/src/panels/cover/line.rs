@@ -39,8 +39,8 @@ fn groups(cover: &Cover, length_us: u64) -> Vec<Group> {
             Happening::Fault(mark, _) | Happening::Repair(mark, _) => symbol(mark),
             Happening::Takeover(_) => symbol(TapeMark::Up),
             Happening::Loss(_) => ("i-lost", true),
-            Happening::Command(_) if cover.outline.faults == 0 => ("i-msg", false),
-            Happening::Command(_) => continue,
+            Happening::Command { .. } if cover.outline.faults == 0 => ("i-msg", false),
+            Happening::Command { .. } => continue,
         };
         let after_us = moment.at_us.saturating_sub(cover.start_us);
         let x = after_us as f64 / length_us as f64 * WIDTH;
