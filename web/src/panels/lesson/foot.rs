@@ -142,7 +142,9 @@ impl Foot<'_> {
         };
 
         let len_max = if matches!(next, Next::Solve(_)) { GOAL_LEN_MAX } else { NOTE_LEN_MAX };
-        let lang = (note.as_ref() == Some(&self.state.remark)).then_some("en");
+        // The engine's remarks are not translated.
+        let is_remark = matches!(next, Next::Run(_) | Next::Step) && !self.state.remark.is_empty();
+        let lang = is_remark.then_some("en");
         html! { <>
             if let Some(note) = note { <p class="foot__k foot__k--note" {lang}>{ shortened(&sentence(&note), len_max) }</p> }
             <div class="foot__r">{ buttons }</div>
