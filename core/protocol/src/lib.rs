@@ -136,6 +136,8 @@ pub enum Answer {
     Runbook(Box<runbook::Report>),
     /// The archived clusters.
     Archive(Vec<ArchivedCluster>),
+    /// The result of testing a lesson.
+    Review(Box<lesson::feedback::Review>),
 }
 
 /// A stored cluster that is older than the previous one.

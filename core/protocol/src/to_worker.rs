@@ -226,19 +226,18 @@ pub enum ToEngine {
         /// Use the user's own cluster instead, if it has the required nodes.
         own: bool,
     },
-    /// Runs a lesson's commands to the end in a background world. Returns [`super::Answer::Text`] with the
-    /// first line that fails, or an empty string.
+    /// Runs a lesson's commands to the end in a background world. Returns [`super::Answer::Review`] with
+    /// the first line that fails, if any.
     Rehearse {
         id: u32,
         /// The lesson's text.
         text: String,
-        /// Whether to ask the user before running unapproved code. If false, the run stops there and returns
-        /// an empty string.
+        /// Whether to ask the user before running unapproved code. If false, the run stops there and reports
+        /// no problems.
         may_ask: bool,
     },
     /// Tests a lesson at reading speed, with typed commands, and with commands omitted. Returns
-    /// [`super::Answer::Text`] with one line per finding. The next `Rehearse` cancels it, and it then returns
-    /// an empty string.
+    /// [`super::Answer::Review`]. The next `Rehearse` cancels it, and it then reports no problems.
     TryLesson {
         id: u32,
         /// The lesson's text.

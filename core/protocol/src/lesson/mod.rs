@@ -6,6 +6,7 @@
 //! by index.
 
 pub mod course;
+pub mod feedback;
 pub mod markdown;
 pub mod mistakes;
 pub mod next;

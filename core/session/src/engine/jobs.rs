@@ -17,6 +17,7 @@ use std::rc::Rc;
 use vitrine_core::sim::language::Player;
 use vitrine_core::sim::model::Gaps;
 use vitrine_data::runbook::{self, Progress};
+use vitrine_protocol::lesson::feedback::{Feedback, Review};
 use vitrine_protocol::lesson::mistakes;
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::{Answer, FromWorker};
@@ -39,15 +40,15 @@ enum JobKind {
     /// user to approve its code.
     Lesson {
         engine: Box<Engine>,
-        cause: Option<String>,
+        cause: Option<Feedback>,
         may_ask: bool,
     },
     /// A lesson that is tested with simulated learners.
     Trial(Box<Trial>),
-    /// A lesson that has failed with these problems, and may work on an older model.
+    /// A lesson that has failed with this review, and may work on an older model.
     Fallback {
         lesson: Rc<Lesson>,
-        problems: String,
+        review: Box<Review>,
         search: Box<ModelSearch>,
     },
     /// A runbook check, with the progress last sent to the page, and the gaps of its setup.
@@ -63,13 +64,15 @@ impl Job {
     /// Continues a failed test of a lesson with the search for an older model. Returns false if this job is
     /// something else, or the lesson names its model.
     fn start_fallback(&mut self, result: &Result<Answer, String>) -> bool {
-        let Ok(Answer::Text(problems)) = result else { return false };
-        let lesson =
-            self.lesson.take().filter(|lesson| !problems.is_empty() && lesson.fallback_model.is_none());
+        let Ok(Answer::Review(review)) = result else { return false };
+        let lesson = self
+            .lesson
+            .take()
+            .filter(|lesson| !review.problems.is_empty() && lesson.fallback_model.is_none());
         let Some(lesson) = lesson else { return false };
         let Some(search) = ModelSearch::new(&lesson) else { return false };
 
-        self.what = JobKind::Fallback { lesson, problems: problems.clone(), search };
+        self.what = JobKind::Fallback { lesson, review: review.clone(), search };
         true
     }
 
@@ -103,26 +106,24 @@ impl Job {
                     return Some(Ok(Answer::Runbook(Box::new(report))));
                 }
             },
-            JobKind::Trial(trial) => {
-                trial.poll(has_time).then(|| Ok(Answer::Text(trial.findings.join("\n"))))
-            }
-            JobKind::Fallback { problems, search, .. } => {
+            JobKind::Trial(trial) => trial.poll(has_time).then(|| Ok(review_of(trial.findings.clone()))),
+            JobKind::Fallback { review, search, .. } => {
                 // The problems are reported in any case, so this does not wait for approval of the lesson's code.
                 let mut is_finished = false;
                 let needs_approval = code::would_ask(|| is_finished = search.poll(has_time));
                 if let Some(older) = search.older() {
-                    *problems = format!("{problems}\n{}", fallback::advice(older));
+                    review.model_advice = Some(fallback::advice(older));
                 }
-                (is_finished || needs_approval).then(|| Ok(Answer::Text(std::mem::take(problems))))
+                (is_finished || needs_approval).then(|| Ok(Answer::Review(std::mem::take(review))))
             }
             JobKind::Lesson { engine, cause, may_ask } => loop {
                 if let Some(result) = engine.lesson_setup_result() {
-                    return Some(Ok(Answer::Text(
-                        result.err().map(|why| cause.take().unwrap_or(why)).unwrap_or_default(),
-                    )));
+                    let problem = result.err().map(|why| cause.take().unwrap_or(why));
+                    return Some(Ok(review_of(Vec::from_iter(problem))));
                 }
                 if engine.world().events() > LESSON_EVENTS_MAX {
-                    return Some(Ok(Answer::Text("This lesson takes too long to test to the end.".into())));
+                    let problem = Feedback::general("This lesson takes too long to test to the end.");
+                    return Some(Ok(review_of(vec![problem])));
                 }
                 if !has_time() {
                     return None;
@@ -130,28 +131,32 @@ impl Job {
                 if *may_ask {
                     engine.advance_in_background();
                 } else if code::would_ask(|| engine.advance_in_background()) {
-                    return Some(Ok(Answer::Text(String::new())));
+                    return Some(Ok(review_of(Vec::new())));
                 }
             },
         }
     }
 }
 
+fn review_of(problems: Vec<Feedback>) -> Answer {
+    Answer::Review(Box::new(Review::of(problems)))
+}
+
 /// Creates the job that runs a lesson's own commands.
 ///
 /// # Errors
-/// The mistakes that can be found without running it, one per line.
-fn rehearsal(id: u32, text: &str, may_ask: bool) -> Result<Job, String> {
-    let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
+/// The mistakes that can be found without running it.
+fn rehearsal(id: u32, text: &str, may_ask: bool) -> Result<Job, Vec<Feedback>> {
+    let lesson = Lesson::parse(text).map_err(|problem| vec![problem.into()])?;
     let found = mistakes::in_text(text).into_iter().chain(confs::in_world(&lesson, text));
-    let found: Vec<String> = found.map(|problem| problem.to_string()).collect();
+    let found: Vec<Feedback> = found.map(Feedback::from).collect();
     if !found.is_empty() {
-        return Err(found.join("\n"));
+        return Err(found);
     }
 
-    let cause = confs::in_lines(&lesson, text).map(|problem| problem.to_string());
-    let engine =
-        Box::new(Engine::of_lesson(lesson.clone(), lesson.steps.len()).map_err(|error| error.to_string())?);
+    let cause = confs::in_lines(&lesson, text).map(Feedback::from);
+    let engine = Engine::of_lesson(lesson.clone(), lesson.steps.len());
+    let engine = Box::new(engine.map_err(|error| vec![Feedback::general(error.to_string())])?);
     Ok(Job { id, what: JobKind::Lesson { engine, cause, may_ask }, lesson: Some(lesson) })
 }
 
@@ -166,12 +171,12 @@ impl Engine {
             std::mem::take(&mut self.jobs).into_iter().partition(is_lesson);
         self.jobs = others.into();
         for old in cancelled {
-            self.answer(old.id, Ok(Answer::Text(String::new())));
+            self.answer(old.id, Ok(review_of(Vec::new())));
         }
 
         match rehearsal(id, text, may_ask) {
             Ok(job) => self.jobs.push_back(job),
-            Err(why) => self.answer(id, Ok(Answer::Text(why))),
+            Err(mistakes) => self.answer(id, Ok(review_of(mistakes))),
         }
     }
 
@@ -179,7 +184,7 @@ impl Engine {
     pub(super) fn try_lesson(&mut self, id: u32, text: &str) {
         match Lesson::parse(text) {
             Ok(lesson) => self.start_trial(id, lesson),
-            Err(problem) => self.answer(id, Ok(Answer::Text(problem.to_string()))),
+            Err(problem) => self.answer(id, Ok(review_of(vec![problem.into()]))),
         }
     }
 

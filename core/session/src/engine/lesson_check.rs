@@ -12,6 +12,7 @@ use std::rc::Rc;
 use vitrine_core::cost::CostModel;
 use vitrine_core::sim::language::Command;
 use vitrine_core::sim::model::{OldModel, Op};
+use vitrine_protocol::lesson::feedback::{Feedback, Review};
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::{Answer, FromWorker};
 
@@ -53,6 +54,10 @@ fn has_code(lesson: &Lesson) -> bool {
     })
 }
 
+fn messages(review: Review) -> Vec<String> {
+    review.into_messages().iter().map(ToString::to_string).collect()
+}
+
 impl LessonCheck {
     /// Starts checking the text of a lesson.
     ///
@@ -73,10 +78,11 @@ impl LessonCheck {
     /// Runs a few batches of events. Returns the result once the check has finished.
     pub fn poll(&mut self) -> Option<LessonVerdict> {
         let answer = self.engine.take_out().into_iter().find_map(|message| match message {
-            FromWorker::Answer { result: Ok(Answer::Text(text)) | Err(text), .. } => Some(text),
+            FromWorker::Answer { result: Ok(Answer::Review(review)), .. } => Some(*review),
+            FromWorker::Answer { result: Err(why), .. } => Some(Review::of(vec![Feedback::general(why)])),
             _ => None,
         });
-        if let Some(verdict) = answer.and_then(|problems| self.on_answer(&problems)) {
+        if let Some(verdict) = answer.and_then(|review| self.on_review(review)) {
             return Some(verdict);
         }
 
@@ -102,9 +108,8 @@ impl LessonCheck {
     }
 
     /// Starts the next job, or returns the verdict if there is none.
-    fn on_answer(&mut self, answer: &str) -> Option<LessonVerdict> {
-        let problems: Vec<String> = answer.lines().map(str::to_owned).collect();
-        if problems.is_empty() && !self.has_started_learners {
+    fn on_review(&mut self, review: Review) -> Option<LessonVerdict> {
+        if review.problems.is_empty() && !self.has_started_learners {
             self.has_started_learners = true;
             self.engine.try_lesson(0, &self.text);
             return None;
@@ -112,14 +117,13 @@ impl LessonCheck {
 
         let older = self.lesson.as_ref().and_then(|lesson| self.engine.fallback.older(lesson));
         let Some(older) = older.filter(|_| self.model_change.is_none()).cloned() else {
-            return Some(LessonVerdict::Checked(problems));
+            return Some(LessonVerdict::Checked(messages(review)));
         };
 
-        let advice = fallback::advice(&older);
         self.model_change = Some(ModelChange {
             model: older.world.deployment.cost_model.number(),
-            problems: problems.into_iter().filter(|problem| *problem != advice).collect(),
-            advice,
+            problems: messages(Review::of(review.problems)),
+            advice: fallback::advice(&older),
         });
         // The search for an older model has already played the lesson as written on it.
         self.has_started_learners = true;

@@ -11,6 +11,7 @@ use crate::state::act::Act;
 use crate::state::lessons::act::LessonAct;
 use crate::state::lessons::{LessonText, Source, read};
 use std::rc::Rc;
+use vitrine_protocol::lesson::feedback::Feedback;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
@@ -33,7 +34,7 @@ pub struct Props {
 
 /// Returns a note for each question that says when it is graded. Authors expect that to happen at the click,
 /// but a prediction is graded only after a later check.
-fn when_judged(lesson: &Lesson) -> impl Iterator<Item = String> {
+fn when_judged(lesson: &Lesson) -> impl Iterator<Item = Feedback> {
     lesson.steps.iter().flat_map(|step| {
         step.tasks.iter().enumerate().filter_map(|(at, task)| {
             let Task::Question(question) = task else { return None };
@@ -41,20 +42,23 @@ fn when_judged(lesson: &Lesson) -> impl Iterator<Item = String> {
                 || "immediately, and the learner can try again".to_owned(),
                 |check| format!("once the check on line {} passes", check.line),
             );
-            Some(format!("Line {}: this question is graded {when}.", question.line))
+            Some(Feedback::at(question.line, format!("this question is graded {when}.")))
         })
     })
 }
 
 /// Returns whether the lesson has errors, and the messages to show below the editor.
 fn findings(
-    parse_error: &str,
-    rehearsal: Option<Vec<String>>,
+    parse_error: Option<&Feedback>,
+    rehearsal: Option<Vec<Feedback>>,
     paces: &Paces,
     props: &Props,
-) -> (bool, Vec<String>) {
+) -> (bool, Vec<Feedback>) {
+    if let Some(error) = parse_error {
+        return (true, vec![error.clone()]);
+    }
+
     let status = match (rehearsal, paces) {
-        _ if !parse_error.is_empty() => return (true, vec![parse_error.to_owned()]),
         (Some(found), _) if !found.is_empty() => return (true, found),
         (_, Paces::Tried(found)) if !found.is_empty() => return (true, found.clone()),
         (_, Paces::Tried(_)) => {
@@ -69,7 +73,7 @@ fn findings(
         }
         (None, Paces::NotTried) => "Running the lesson …",
     };
-    (false, std::iter::once(status.to_owned()).chain(when_judged(&props.of.lesson)).collect())
+    (false, std::iter::once(Feedback::general(status)).chain(when_judged(&props.of.lesson)).collect())
 }
 
 /// Selects a line of the editor's text and scrolls to it. Line numbers start at 1.
@@ -88,17 +92,15 @@ fn select_line(number: usize) -> Option<()> {
     area.set_selection_range(start, start + last).ok()
 }
 
-/// Renders a message. A prefix such as "Line 12:" becomes a button that selects that line.
-fn with_line_button(sentence: &str) -> Html {
-    let named = sentence
-        .split_once(':')
-        .and_then(|(line, rest)| Some((line, line.strip_prefix("Line ")?.parse().ok()?, rest)));
-    match named {
-        Some((line, number, rest)) => {
-            let onclick = move |_| select_line(number).unwrap_or_default();
-            html! { <p><button class="link" {onclick}>{ line }</button>{ ":" }{ rest }</p> }
+/// Renders a message. Its line number becomes a button that selects that line.
+fn with_line_button(message: &Feedback) -> Html {
+    let text = message.text.as_str();
+    match message.line {
+        Some(line) => {
+            let onclick = move |_| select_line(line as usize).unwrap_or_default();
+            html! { <p><button class="link" {onclick}>{ format!("Line {line}") }</button>{ ": " }{ text }</p> }
         }
-        None => html! { <p>{ sentence }</p> },
+        None => html! { <p>{ text }</p> },
     }
 }
 
@@ -106,18 +108,21 @@ fn with_line_button(sentence: &str) -> Html {
 pub fn Editor(props: &Props) -> Html {
     let Props { act, text, .. } = props;
     let parse_error = use_memo((text.clone(), *text == props.of.text), |(text, is_open)| {
-        (!is_open).then(|| read(Source::Text, text).err()).flatten().unwrap_or_default()
+        if *is_open { None } else { Lesson::parse(text).err().map(Feedback::from) }
     });
     let rehearsal = use_rehearsal(&props.of, true, act);
     let (paces, try_paces) = use_paces(&props.of, act);
-    let (has_errors, mut feedback) = findings(&parse_error, rehearsal, &paces, props);
+    let (has_errors, mut feedback) = findings(Option::as_ref(&parse_error), rehearsal, &paces, props);
 
     // The simulation restarts only when the author asks.
     let running = use_memo(props.begun, |_| props.of.lesson.clone());
     if (&running.world.deployment, &running.world.steps)
         != (&props.of.lesson.world.deployment, &props.of.lesson.world.steps)
     {
-        feedback.insert(0, "You changed the setup, but the old one is still running. Click Restart.".into());
+        feedback.insert(
+            0,
+            Feedback::general("You changed the setup, but the old one is still running. Click Restart."),
+        );
     }
 
     let change = act.reform(|event: InputEvent| Act::Lesson(LessonAct::Type(value_of(&event))));
@@ -160,7 +165,7 @@ pub fn Editor(props: &Props) -> Html {
                 <button class="btn btn--sm btn--quiet" onclick={act.reform(|_| Act::Lesson(LessonAct::Edit(false)))}>{ "Close" }</button></div>
             <textarea id="lesson-text" spellcheck="false" aria-label="Markdown" value={AttrValue::from(text.clone())} oninput={change} />
             <div id="lesson-wrong" role="status" tabindex="0" class={classes!("editor__said", has_errors.then_some("al"))}>
-                { for feedback.iter().map(|sentence| with_line_button(sentence)) }</div>
+                { for feedback.iter().map(with_line_button) }</div>
             <div class="row">
                 <button class="btn btn--sm" id="lesson-restart" title="Restart the lesson with its current setup" onclick={restart}>{ "Restart" }</button>
                 <button class="btn btn--sm" id="lesson-paces" onclick={try_paces}>{ "Test the lesson" }</button>

@@ -32,7 +32,7 @@ pub fn Offer(props: &Props) -> Html {
             <div class="sheet__p" lang={language_of(&props.of.lesson).to_owned()}>{ beginning(&props.of.lesson, &Writer::new(None, act).about(&props.of.lesson.world.deployment)) }</div>
             <p class="dim" lang={labels.language()}>{ labels.fill(Label::Offer, &[&size]) }</p>
             if let Some(found) = rehearsal.filter(|found| !found.is_empty()) {
-                <div class="al" id="offer-warning" role="status">{ for found.into_iter().map(|why| html! { <p>{ why }</p> }) }</div>
+                <div class="al" id="offer-warning" role="status">{ for found.into_iter().map(|why| html! { <p>{ why.to_string() }</p> }) }</div>
             }
             <div class="row" lang={labels.language()}><button class="btn btn--go" id="lesson-begin" onclick={begin}>{ labels.get(Label::Start) }</button>
                 <button class="btn" onclick={close.reform(|_: MouseEvent| ())}>{ labels.get(Label::NotNow) }</button></div>

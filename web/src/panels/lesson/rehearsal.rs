@@ -8,6 +8,7 @@ use crate::state::asking::ask;
 use crate::state::lessons::LessonText;
 use std::cell::Cell;
 use std::rc::Rc;
+use vitrine_protocol::lesson::feedback::Feedback;
 use vitrine_protocol::lesson::mistakes::{is_elsewhere, pictures};
 use vitrine_protocol::{Answer, ToEngine};
 use wasm_bindgen_futures::spawn_local;
@@ -16,17 +17,18 @@ use yew::prelude::*;
 /// The maximum number of a lesson's images whose existence is checked.
 const PICTURES_MAX: usize = 50;
 
-/// Splits the worker's response, or its error, into one finding per line.
-fn lines(answer: Result<Answer, String>) -> Vec<String> {
+/// Returns the messages in the worker's response, or in its error.
+fn messages(answer: Result<Answer, String>) -> Vec<Feedback> {
     match answer {
-        Ok(Answer::Text(findings)) | Err(findings) => findings.lines().map(str::to_owned).collect(),
+        Ok(Answer::Review(review)) => review.into_messages(),
         Ok(_) => Vec::new(),
+        Err(why) => why.lines().map(Feedback::general).collect(),
     }
 }
 
 /// Returns an error message for each local image that this site does not have.
 #[hook]
-fn use_missing_pictures(lesson: &LessonText, act: &Callback<Act>) -> Vec<String> {
+fn use_missing_pictures(lesson: &LessonText, act: &Callback<Act>) -> Vec<Feedback> {
     let missing = use_state_eq(Vec::new);
     let writer = Writer::new(lesson.source.name(), act);
     let local_pictures =
@@ -43,9 +45,9 @@ fn use_missing_pictures(lesson: &LessonText, act: &Callback<Act>) -> Vec<String>
             let mut found = Vec::new();
             for (line, path) in wanted {
                 if fetch::text(&path).await == Ok(None) {
-                    found.push(format!(
-                        "Line {line}: this site has no image {path}. Put the file there, or correct its name."
-                    ));
+                    let text =
+                        format!("this site has no image {path}. Put the file there, or correct its name.");
+                    found.push(Feedback::at(line, text));
                 }
             }
             if !is_outdated.get() {
@@ -60,8 +62,8 @@ fn use_missing_pictures(lesson: &LessonText, act: &Callback<Act>) -> Vec<String>
 /// Returns a lesson's errors with their line numbers, or `None` while it runs. Without `may_ask`, the run
 /// stops at code that the user has not approved.
 #[hook]
-pub fn use_rehearsal(lesson: &LessonText, may_ask: bool, act: &Callback<Act>) -> Option<Vec<String>> {
-    let findings = use_state(|| None::<(LessonText, Vec<String>)>);
+pub fn use_rehearsal(lesson: &LessonText, may_ask: bool, act: &Callback<Act>) -> Option<Vec<Feedback>> {
+    let findings = use_state(|| None::<(LessonText, Vec<Feedback>)>);
     let missing = use_missing_pictures(lesson, act);
 
     let act = act.clone();
@@ -71,7 +73,7 @@ pub fn use_rehearsal(lesson: &LessonText, may_ask: bool, act: &Callback<Act>) ->
         ask(
             &act,
             move |id| ToEngine::Rehearse { id, text, may_ask },
-            move |answer| set_findings.set(Some((lesson, lines(answer)))),
+            move |answer| set_findings.set(Some((lesson, messages(answer)))),
         );
     });
 
@@ -85,7 +87,7 @@ pub enum Paces {
     NotTried,
     Trying,
     /// Finished, with these findings.
-    Tried(Vec<String>),
+    Tried(Vec<Feedback>),
 }
 
 /// Returns the state of the pace test, and a handler that starts it.
@@ -104,7 +106,7 @@ pub fn use_paces(lesson: &LessonText, act: &Callback<Act>) -> (Paces, Callback<M
         }
         let (lesson, text, result) = (lesson.clone(), lesson.text.to_string(), tried.setter());
         result.set(Some((lesson.clone(), Paces::Trying)));
-        let show = move |answer| result.set(Some((lesson, Paces::Tried(lines(answer)))));
+        let show = move |answer| result.set(Some((lesson, Paces::Tried(messages(answer)))));
         ask(&act, move |id| ToEngine::TryLesson { id, text }, show);
     });
     (paces, start)

@@ -76,7 +76,7 @@ impl HandoutRun {
 
             // Each phase has a result when it ends: first the setup, and then autoplay after the last step.
             match self.engine.lesson_setup_result() {
-                Some(Err(why)) => self.played.failed = why,
+                Some(Err(why)) => self.played.failed = why.to_string(),
                 Some(Ok(())) if self.is_setup_done => self.finish_step(),
                 Some(Ok(())) => {
                     self.start_steps();

@@ -45,6 +45,7 @@ use vitrine_core::sim::model::{Deployment, Op};
 use vitrine_core::sim::terminal::TermLine;
 use vitrine_core::sim::timeline::{BranchId, Place, Timeline};
 use vitrine_protocol::FromWorker;
+use vitrine_protocol::lesson::feedback::Feedback;
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 use vitrine_protocol::lesson::{Learn, LessonState, OlderModel, TaskState, Waiting};
@@ -64,7 +65,7 @@ enum LessonPhase {
     /// The learner works on the current step.
     Learning,
     /// A command or check failed during setup or automatic execution. The learner can continue from there.
-    Failed { why: String },
+    Failed { why: Feedback },
 }
 
 /// The open lesson.
@@ -218,7 +219,11 @@ impl LessonRun {
         LessonState {
             step: self.step.number as u32,
             preparing: !self.is_learners_turn(),
-            failed: if let LessonPhase::Failed { why } = &self.phase { why.clone() } else { String::new() },
+            failed: if let LessonPhase::Failed { why } = &self.phase {
+                why.to_string()
+            } else {
+                String::new()
+            },
             tasks: self.step.tasks.clone(),
             findings: self.findings.clone(),
             question: self.step.open_question().map(|at| at as u32),
@@ -376,8 +381,9 @@ impl Engine {
         let (Some(run), Some(remark)) = (&mut self.lesson, failure) else { return };
         if let LessonPhase::Preparing { then } = &mut run.phase {
             let number = run.step.lesson.world_lines.get(remark.step).copied().unwrap_or_default();
-            **then =
-                LessonPhase::Failed { why: format!("Line {number}: `{}`: {}.", remark.line, remark.why) };
+            **then = LessonPhase::Failed {
+                why: Feedback::at(number, format!("`{}`: {}.", remark.line, remark.why)),
+            };
         }
     }
 
@@ -673,9 +679,13 @@ impl Engine {
         }
 
         let failure = match step.lesson.next(&LessonState { done, ..run.state() }) {
-            Some(Learn::Run { task }) => self.run_task(task as usize).err(),
-            Some(Learn::Answer { task, answer }) => self.choose(task as usize, answer).err(),
-            Some(Learn::Next) => step.wrong_answer().or_else(|| self.next_step().err()),
+            Some(Learn::Run { task }) => self.run_task(task as usize).err().map(Feedback::general),
+            Some(Learn::Answer { task, answer }) => {
+                self.choose(task as usize, answer).err().map(Feedback::general)
+            }
+            Some(Learn::Next) => {
+                step.wrong_answer().or_else(|| self.next_step().err().map(Feedback::general))
+            }
             _ => step.late_line(self.now_us()),
         };
         failure.map(failed)
@@ -688,7 +698,7 @@ impl Engine {
     }
 
     /// Returns the result of setup and automatic execution, or `None` while they are running.
-    pub fn lesson_setup_result(&self) -> Option<Result<(), String>> {
+    pub fn lesson_setup_result(&self) -> Option<Result<(), Feedback>> {
         match &self.lesson.as_ref()?.phase {
             LessonPhase::Preparing { .. } | LessonPhase::Autoplay { .. } => None,
             LessonPhase::Learning => Some(Ok(())),

@@ -20,6 +20,7 @@ use std::rc::Rc;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::language::{self, Command, Condition, Whom};
 use vitrine_core::sim::world::World;
+use vitrine_protocol::lesson::feedback::Feedback;
 use vitrine_protocol::lesson::text::{Check, Lesson, LessonStep, Question, Task};
 use vitrine_protocol::lesson::{TaskState, Waiting};
 
@@ -469,36 +470,33 @@ impl StepRun {
     }
 
     /// Reports a check that was already true when the step began, with no command before it.
-    pub fn trivially_true_check(&self) -> Option<String> {
+    pub fn trivially_true_check(&self) -> Option<Feedback> {
         let tasks = &self.text().tasks;
         let index = tasks.iter().position(|task| !matches!(task, Task::Question(_)))?;
         let Task::Check(check) = &tasks[index] else { return None };
         (!self.was_false[index]).then(|| {
             let expect = Command::Expect(check.expect.clone());
-            format!(
-                "Line {}: `{expect}` already passes when the step starts. Put it after the command that makes it true.",
-                check.line
-            )
+            Feedback::at(check.line, format!("`{expect}` already passes when the step starts."))
+                .followed_by("Put it after the command that makes it true.")
         })
     }
 
     /// Reports a question whose marked answer is not what happened.
-    pub fn wrong_answer(&self) -> Option<String> {
+    pub fn wrong_answer(&self) -> Option<Feedback> {
         if let Some(Task::Question(question)) = self.disproved.map(|index| &self.text().tasks[index]) {
-            return Some(format!(
-                "Line {}: the `expect` of the answer marked as correct fails.",
-                question.line
-            ));
+            return Some(Feedback::at(question.line, "the `expect` of the answer marked as correct fails."));
         }
         let tasks = self.lesson.steps[self.number].tasks.iter().zip(&self.tasks);
         tasks.into_iter().find_map(|(task, state)| match (task, state) {
             (Task::Question(question), TaskState::Question { chosen: Some(chosen), right: Some(right) })
                 if chosen != right =>
             {
-                Some(format!(
-                    "Line {}: the outcome matches answer {}, not the one marked as correct.",
+                Some(Feedback::at(
                     question.line,
-                    question.answers[*right as usize].written + 1
+                    format!(
+                        "the outcome matches answer {}, not the one marked as correct.",
+                        question.answers[*right as usize].written + 1
+                    ),
                 ))
             }
             _ => None,
@@ -506,27 +504,26 @@ impl StepRun {
     }
 
     /// Reports the pending check if it has timed out.
-    pub fn late_line(&self, now_us: u64) -> Option<String> {
+    pub fn late_line(&self, now_us: u64) -> Option<Feedback> {
         let is_overdue = now_us > self.timeout()?.until_us.saturating_add(POLL_US);
         let unmet = is_overdue.then(|| self.unmet()).flatten()?;
 
         if self.text().tasks.iter().any(|task| task.line().is_some()) {
             return Some(unmet);
         }
-        Some(format!(
-            "{unmet} If learners must solve this step, add a `> Hint:` with the solution in a vitrine block."
+        Some(unmet.followed_by(
+            "If learners must solve this step, add a `> Hint:` with the solution in a vitrine block.",
         ))
     }
 
     /// Describes the pending check, with its line and the reason why it fails.
-    pub fn unmet(&self) -> Option<String> {
+    pub fn unmet(&self) -> Option<Feedback> {
         let (_, check) = self.awaited_check()?;
         let why =
             if self.check.why.is_empty() { "nothing in the step makes it true" } else { &self.check.why };
-        Some(format!(
-            "Line {}: `{}` does not pass: {why}.",
+        Some(Feedback::at(
             check.line,
-            Command::Expect(check.expect.clone())
+            format!("`{}` does not pass: {why}.", Command::Expect(check.expect.clone())),
         ))
     }
 }

@@ -17,6 +17,7 @@ use vitrine_collections::OrdSet;
 use vitrine_core::sim::language::{Command, Compare, Condition, PREFIX, Whom};
 use vitrine_core::sim::model::Op;
 use vitrine_data::SECOND_US;
+use vitrine_protocol::lesson::feedback::Feedback;
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::text::{Lesson, LessonStep, Task};
 use vitrine_protocol::lesson::{Learn, LessonState, TaskState};
@@ -64,9 +65,12 @@ fn needs_servers(step: &LessonStep) -> bool {
 
 /// Reports a stop that a finished step has not reached, and whose text is therefore untrue. A *stop* pauses
 /// a lesson at one phase of a failover, to explain it.
-fn missed_stop(run: &LessonRun) -> Option<String> {
+fn missed_stop(run: &LessonRun) -> Option<Feedback> {
     let stop = run.pending_stop()?;
-    Some(format!("Line {}: this step ends without reaching its stop “{}”", run.step.text().line, stop.text))
+    Some(Feedback::at(
+        run.step.text().line,
+        format!("this step ends without reaching its stop “{}”", stop.text),
+    ))
 }
 
 impl Strategy {
@@ -146,9 +150,11 @@ struct SimulatedLearner {
 impl SimulatedLearner {
     /// Performs the next action. Returns `None` until the test has finished, and then an error if it has
     /// found a problem in the lesson.
-    fn poll(&mut self) -> Option<Result<(), String>> {
+    fn poll(&mut self) -> Option<Result<(), Feedback>> {
         if self.engine.world().events() > EVENTS_MAX {
-            return Some(Err("This lesson takes too long to test. Give its workloads a lower rate.".into()));
+            return Some(Err(Feedback::general(
+                "This lesson takes too long to test. Give its workloads a lower rate.",
+            )));
         }
         // Let the lesson's setup, and any fast-forward, finish first.
         match self.engine.lesson_setup_result() {
@@ -187,10 +193,10 @@ impl SimulatedLearner {
         let outcome = match (offered, solution) {
             (Next::Run(task), _) => self.read_and_run(task, &state),
             (Next::Answer(_), Some(Learn::Answer { task, answer })) => {
-                self.engine.choose(task as usize, answer)
+                self.engine.choose(task as usize, answer).map_err(Feedback::general)
             }
-            (Next::Step, _) => self.engine.next_step(),
-            (Next::Continue(_), _) => self.engine.leave_stop(),
+            (Next::Step, _) => self.engine.next_step().map_err(Feedback::general),
+            (Next::Continue(_), _) => self.engine.leave_stop().map_err(Feedback::general),
             _ => {
                 self.pass(self.engine.now_us() + interval_us);
                 return None;
@@ -201,7 +207,7 @@ impl SimulatedLearner {
         outcome
             .err()
             .filter(|_| self.strategy.must_fail_step().is_none())
-            .map(|why| Err(format!("{why} {}", self.strategy.advice())))
+            .map(|why| Err(why.followed_by(&self.strategy.advice())))
     }
 
     /// Returns what the lesson's panel offers the learner now.
@@ -225,12 +231,12 @@ impl SimulatedLearner {
     }
 
     /// Types the commands of a cheat. Returns the result if the test ends here.
-    fn cheat(&mut self, cheat: Cheat) -> Option<Result<(), String>> {
+    fn cheat(&mut self, cheat: Cheat) -> Option<Result<(), Feedback>> {
         let mut baseline = Baseline::of(&self.lesson, self.engine.world());
         let Some(lines) = cheat.lines(&baseline.dataset, self.engine.world()) else { return Some(Ok(())) };
         for line in lines {
             if let Err(why) = self.engine.type_line(CLUSTER_TAB, &format!("{PREFIX}{line}")) {
-                return Some(Err(format!("`{line}` could not be tested: {why}")));
+                return Some(Err(Feedback::general(format!("`{line}` could not be tested: {why}"))));
             }
             self.wait(SLOW_POLL_US);
         }
@@ -271,7 +277,7 @@ impl SimulatedLearner {
     }
 
     /// Returns the result, if the test has finished.
-    fn result(&self, run: &LessonRun, state: &LessonState) -> Option<Result<(), String>> {
+    fn result(&self, run: &LessonRun, state: &LessonState) -> Option<Result<(), Feedback>> {
         let text = run.step.text();
         let next = self.next(state);
         let is_stuck = match next {
@@ -289,32 +295,33 @@ impl SimulatedLearner {
         let problem = match self.strategy {
             Strategy::Without { task, .. } if state.done => {
                 let line = text.tasks[task].line()?;
-                format!(
-                    "Line {}: the step passes without `{}`. Put a check after it that only this command makes true.",
-                    line.line, line.command
+                Feedback::at(
+                    line.line,
+                    format!(
+                        "the step passes without `{}`. Put a check after it that only this command makes true.",
+                        line.command
+                    ),
                 )
             }
-            Strategy::AllOff { .. } if state.done => {
-                format!(
-                    "Line {}: this step passes with all servers down. Add a check that needs a running server.",
-                    text.line
-                )
-            }
+            Strategy::AllOff { .. } if state.done => Feedback::at(
+                text.line,
+                "this step passes with all servers down. Add a check that needs a running server.",
+            ),
             Strategy::Cheated { cheat, .. } if state.done => {
                 let Some(harm) = cheat.harm(self.before_cheat.as_ref()?, self.engine.world()) else {
                     return Some(Ok(()));
                 };
-                format!("Line {}: this step passes after {}, although {harm}.", text.line, cheat.words())
+                Feedback::at(text.line, format!("this step passes after {}, although {harm}.", cheat.words()))
             }
             Strategy::Without { .. } | Strategy::AllOff { .. } | Strategy::Cheated { .. } => {
                 return (is_stuck || is_over).then_some(Ok(()));
             }
-            _ if is_stuck => format!("{} {}", run.step.unmet()?, self.strategy.advice()),
+            _ if is_stuck => run.step.unmet()?.followed_by(&self.strategy.advice()),
             _ if is_over => {
                 match (run.step.trivially_true_check(), run.step.wrong_answer().or_else(|| missed_stop(run)))
                 {
                     (Some(why), _) => why,
-                    (_, Some(why)) => format!("{why} {}", self.strategy.advice()),
+                    (_, Some(why)) => why.followed_by(&self.strategy.advice()),
                     _ => return (next == Next::End).then_some(Ok(())),
                 }
             }
@@ -324,7 +331,7 @@ impl SimulatedLearner {
     }
 
     /// Starts the reading time on the first call, and runs the command on the second.
-    fn read_and_run(&mut self, mut task: usize, state: &LessonState) -> Result<(), String> {
+    fn read_and_run(&mut self, mut task: usize, state: &LessonState) -> Result<(), Feedback> {
         if self.reads_until_us.take().is_none() {
             let seconds = if let Strategy::Pace(seconds) = self.strategy { seconds } else { 1 };
             self.reads_until_us = Some(self.engine.now_us() + (seconds * SECOND_US).max(POLL_US));
@@ -349,8 +356,9 @@ impl SimulatedLearner {
         };
         // The checks must not see a server that this command has started.
         self.apply_mistake();
-        result
-            .map_err(|why| format!("Line {}: `{}`: {}.", line.line, line.command, why.trim_end_matches('.')))
+        result.map_err(|why| {
+            Feedback::at(line.line, format!("`{}`: {}.", line.command, why.trim_end_matches('.')))
+        })
     }
 
     /// Types a command in lowercase, and fails if the lesson does not recognize it.
@@ -391,8 +399,8 @@ pub struct Trial {
     lesson: Rc<Lesson>,
     strategies: VecDeque<Strategy>,
     learner: Option<SimulatedLearner>,
-    /// The problems found, each with its line number.
-    pub findings: Vec<String>,
+    /// The problems found.
+    pub findings: Vec<Feedback>,
 }
 
 impl Trial {
@@ -444,12 +452,14 @@ impl Trial {
                         before_cheat: None,
                     })
                 })
-                .map_err(|error| error.to_string())
+                .map_err(|error| Feedback::general(error.to_string()))
         };
 
-        // Report one problem per line. A finding starts with "Line 12:".
-        let is_new =
-            |why: &String| self.findings.iter().all(|known| known.split(':').next() != why.split(':').next());
+        // Report one problem per line.
+        let is_new = |found: &Feedback| match found.line {
+            Some(_) => self.findings.iter().all(|known| known.line != found.line),
+            None => !self.findings.contains(found),
+        };
         self.findings.extend(result.err().filter(is_new));
         false
     }

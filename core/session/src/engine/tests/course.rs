@@ -32,7 +32,7 @@ fn done(lesson: &Rc<Lesson>) -> Result<(u32, u64), String> {
             return Err(format!("it is not over after so many events: {:?}", engine.lesson_state()));
         }
     }
-    engine.lesson_setup_result().unwrap_or(Ok(()))?;
+    engine.lesson_setup_result().unwrap_or(Ok(())).map_err(|why| why.to_string())?;
     let state = engine.lesson_state().unwrap();
     Ok((state.actions, engine.now_us() / 1_000_000))
 }

@@ -168,7 +168,8 @@ fn a_stop_that_never_comes_is_reported() {
     let text = text_of("failover").replace("stop at candidate", "stop at leader");
     let mut trial = Trial::new(Lesson::parse(&text).unwrap(), vec![Strategy::Pace(0)]);
     assert!(trial.poll(&|| true));
-    assert!(trial.findings.concat().contains("ends without reaching its stop"), "{:?}", trial.findings);
+    let findings: String = trial.findings.iter().map(ToString::to_string).collect();
+    assert!(findings.contains("ends without reaching its stop"), "{findings}");
 }
 
 /// `paces.rs` evaluates these conditions for fast and slow learners.

@@ -115,7 +115,9 @@ fn a_check_that_cannot_hold_is_found_with_its_line() {
         for _ in 0..100_000 {
             engine.advance(&clock, 8.0);
             let answer = engine.take_out().into_iter().find_map(|message| match message {
-                FromWorker::Answer { id: 9, result: Ok(Answer::Text(said)) } => Some(said),
+                FromWorker::Answer { id: 9, result: Ok(Answer::Review(review)) } => {
+                    Some(Vec::from_iter(review.into_messages().iter().map(ToString::to_string)).join("\n"))
+                }
                 _ => None,
             });
             if let Some(answer) = answer {

@@ -142,7 +142,7 @@ fn problems_as_written(lesson: Rc<Lesson>) -> Vec<String> {
     assert!(trial.poll(&|| true));
     match lesson.on_previous_model() {
         Some(older) if !trial.findings.is_empty() => problems_as_written(older),
-        _ => trial.findings,
+        _ => trial.findings.iter().map(ToString::to_string).collect(),
     }
 }
 

@@ -12,7 +12,7 @@ fn findings(text: &str, wanted: impl Fn(&Strategy) -> bool) -> Vec<String> {
     };
     let mut trial = Trial::new(lesson.clone(), Strategy::all(&lesson).into_iter().filter(wanted).collect());
     assert!(trial.poll(&|| true));
-    trial.findings
+    trial.findings.iter().map(ToString::to_string).collect()
 }
 
 fn every_lesson_passes(wanted: impl Fn(&Strategy) -> bool) {

@@ -13,7 +13,7 @@ fn findings(before: &str, lines: &str) -> String {
     );
     let mut trial = Trial::new(Lesson::parse(&text).unwrap(), vec![Strategy::Pace(0)]);
     assert!(trial.poll(&|| true));
-    trial.findings.concat()
+    trial.findings.iter().map(ToString::to_string).collect()
 }
 
 #[test]

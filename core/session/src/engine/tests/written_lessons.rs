@@ -22,7 +22,7 @@ fn at_step(text: &str, step: usize) -> Result<Engine, String> {
         Engine::of_lesson(Lesson::parse(text).unwrap(), step).map_err(|error| error.to_string())?;
     loop {
         match engine.lesson_setup_result() {
-            Some(result) => return result.map(|()| engine),
+            Some(result) => return result.map(|()| engine).map_err(|why| why.to_string()),
             None => engine.advance_in_background(),
         }
     }
