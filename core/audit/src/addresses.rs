@@ -12,6 +12,7 @@ use crate::probe::client_of;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::show_name;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::manifest::ServicePort;
 use vitrine_lab::layout::Layout;
 
@@ -20,8 +21,8 @@ const REDIS_PORT: u16 = 6379;
 const VALUE: &str = "read-back";
 
 /// Returns the nodes that each service name and port can route a connection to.
-fn addresses<'a>(world: &'a World, layout: &Layout) -> OrdMap<(&'a str, u16), Vec<u32>> {
-    let mut nodes_by_address = OrdMap::<_, Vec<u32>>::new();
+fn addresses<'a>(world: &'a World, layout: &Layout) -> OrdMap<(&'a str, u16), Vec<NodeId>> {
+    let mut nodes_by_address = OrdMap::<_, Vec<NodeId>>::new();
     // A headless Service gives each pod its own name, so clients can shard over it.
     for service in world.manifest().into_iter().flat_map(|it| &it.services).filter(|it| !it.is_headless) {
         for port in service.ports.iter().map(|it| it.port) {
@@ -74,7 +75,7 @@ pub async fn symptoms(lab: &Lab, layout: &Layout) -> Vec<Symptom> {
 ///
 /// Cluster shards are skipped, because a cluster redirects its clients. The baseline has already checked the
 /// master's own shard.
-async fn read_back(lab: &Lab, layout: &Layout, name: &str, endpoints: &[u32]) -> Option<Symptom> {
+async fn read_back(lab: &Lab, layout: &Layout, name: &str, endpoints: &[NodeId]) -> Option<Symptom> {
     let world = &lab.world;
     let shards = || layout.shards.iter().filter(|it| it.slot.is_none());
     let shard = shards().find(|it| endpoints.contains(&it.master))?;

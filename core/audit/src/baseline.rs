@@ -21,8 +21,8 @@ use vitrine_core::sim::kubernetes::Kind;
 use vitrine_core::sim::language::Condition;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::{Life, World};
-use vitrine_data::SECOND_US;
 use vitrine_data::numbers::time;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::health::pods::{problems, unready};
 use vitrine_lab::health::{self, Aspect, Problem, is_about_auth};
 use vitrine_lab::layout::{Layout, START_US_MAX, TIMEOUT_US_MAX, state_of};
@@ -46,7 +46,7 @@ pub struct Dataset {
 
 impl Dataset {
     /// Counts a server's keys. Returns `None` if it is down or loading.
-    pub fn of(world: &World, node: u32) -> Option<Dataset> {
+    pub fn of(world: &World, node: NodeId) -> Option<Dataset> {
         let keys = world.node_at(node).filter(|server| !server.loading())?.status().keys.saturating_sub(1);
         if keys == 0 {
             return Some(Dataset::default());
@@ -78,7 +78,7 @@ pub struct Baseline {
     /// Writes that were lost before this time are not due to a run's failure.
     pub lost_before_us: u64,
     /// The baselines in which a replica has replaced its master, by replica.
-    pub promoted: RefCell<OrdMap<u32, Step<Rc<Baseline>>>>,
+    pub promoted: RefCell<OrdMap<NodeId, Step<Rc<Baseline>>>>,
 }
 
 /// Stops the user's workloads and code, whose writes would blur the measurements. Returns their names.
@@ -129,7 +129,7 @@ pub async fn settle(lab: &mut Lab) -> Step {
             formation.is_some() || world.moves_slots() || world.nodes().flatten().any(is_saving);
 
         incidents.observe(world);
-        let masters: Vec<u32> = layout.shards.iter().map(|shard| shard.master).collect();
+        let masters: Vec<NodeId> = layout.shards.iter().map(|shard| shard.master).collect();
         let problems = problems(world, &layout, &masters);
         if !is_changing && problems.is_empty() && Condition::Whole.holds(world).is_ok() {
             return Ok(());
@@ -197,7 +197,7 @@ impl Baseline {
         // Record the state that each run is compared with afterwards.
         let world = &session.lab.world;
         let mut settings = Vec::new();
-        for node in 0..layout.ips.len() as u32 {
+        for node in 0..layout.ips.len() as NodeId {
             settings.push(state_of(world, node));
             yield_now().await;
         }

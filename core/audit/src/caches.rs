@@ -9,6 +9,7 @@ use crate::purpose::has_failover;
 use crate::remedy::patch::Sources;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Mount;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::manifest::Source;
 use vitrine_lab::layout::{Layout, config_of};
 
@@ -43,7 +44,7 @@ fn has_word(text: &str, list: &str) -> bool {
 }
 
 /// Returns whether a server has a volume that may be meant for its data, even at the wrong path.
-fn has_volume(world: &World, node: u32) -> bool {
+fn has_volume(world: &World, node: NodeId) -> bool {
     if let Some((workload, _)) = container_of(world, node) {
         return workload
             .template
@@ -60,7 +61,7 @@ fn has_volume(world: &World, node: u32) -> bool {
 }
 
 /// Returns whether a server evicts any key at `maxmemory`, and has save points only because they are the default.
-fn only_evicts(world: &World, node: u32) -> bool {
+fn only_evicts(world: &World, node: NodeId) -> bool {
     let conf = world.spec(node).conf.to_string().to_ascii_lowercase();
     config_of(world, node).is_some_and(|it| it.maxmemory > 0 && evicts_any_key(it))
         && !conf.lines().any(|line| line.split_whitespace().next() == Some("save"))

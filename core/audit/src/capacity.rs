@@ -6,6 +6,7 @@ use crate::directives::{evicts_any_key, save_command};
 use crate::measurement::Symptom;
 use crate::pods::data_volume;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_data::audit::{Options, Purpose};
 use vitrine_data::numbers::bytes;
 use vitrine_kubernetes::manifest::Source;
@@ -25,7 +26,7 @@ pub fn symptoms(world: &World, layout: &Layout, options: &Options) -> Vec<Sympto
 
 /// Reports a master that may evict any key although the user has declared it durable. An inferred purpose is
 /// not enough, because many caches have persistence too.
-fn eviction(world: &World, node: u32, options: &Options) -> Option<Symptom> {
+fn eviction(world: &World, node: NodeId, options: &Options) -> Option<Symptom> {
     let name = world.name_of_host(node);
     let stated = options.node_purposes.iter().find(|it| it.0 == name).map(|it| it.1).or(options.purpose);
     let config = config_of(world, node)
@@ -39,7 +40,7 @@ fn eviction(world: &World, node: u32, options: &Options) -> Option<Symptom> {
 }
 
 /// Returns the requested size of the PersistentVolumeClaim that holds a pod's data.
-fn claim_bytes(world: &World, node: u32) -> Option<u64> {
+fn claim_bytes(world: &World, node: NodeId) -> Option<u64> {
     let objects = &world.manifest()?.objects;
     let find = |wanted: &str, own: &str| objects.iter().find(|it| kind(it) == wanted && name(it) == own);
     let claim = match data_volume(world, node)?.1? {
@@ -55,7 +56,7 @@ fn claim_bytes(world: &World, node: u32) -> Option<u64> {
 
 /// Reports a claim that is smaller than the data in memory. Files are more compact than that data, but a save
 /// needs room for two of them.
-fn small_volume(world: &World, shard: &Shard, node: u32) -> Option<Symptom> {
+fn small_volume(world: &World, shard: &Shard, node: NodeId) -> Option<Symptom> {
     config_of(world, node).and_then(save_command)?;
     let claim_size = claim_bytes(world, node)?;
     let (verb, data) = match scale::size(world, shard.master) {

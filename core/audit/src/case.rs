@@ -1,5 +1,6 @@
 //! The unit of an audit: a failure and the nodes that it hits.
 
+use vitrine_data::NodeId;
 use vitrine_data::audit::{Failure, TargetKind};
 
 /// One failure of one target.
@@ -10,7 +11,7 @@ pub struct Case {
     pub kind: TargetKind,
     pub failure: Failure,
     /// The nodes that fail. A rolling restart takes them in this order.
-    pub nodes: Vec<u32>,
+    pub nodes: Vec<NodeId>,
     /// The equivalent case that runs instead, as an index in the plan's cases.
     pub same_as: Option<usize>,
     /// The case's only node is a replica, which is promoted to master before the failure.
@@ -20,7 +21,7 @@ pub struct Case {
 }
 
 impl Case {
-    pub fn new(target: usize, kind: TargetKind, failure: Failure, nodes: Vec<u32>) -> Case {
+    pub fn new(target: usize, kind: TargetKind, failure: Failure, nodes: Vec<NodeId>) -> Case {
         Case { target, kind, failure, nodes, same_as: None, is_promoted: false, is_skipped: false }
     }
 }

@@ -4,6 +4,7 @@ use crate::cause::Cause;
 use crate::measurement::{Harm, Symptom};
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::show_name;
+use vitrine_data::NodeId;
 use vitrine_lab::layout::{Layout, config_of};
 
 /// A higher `maxclients` is not checked, because the nodes and the audit's clients could not reach it.
@@ -24,7 +25,7 @@ const CONSEQUENCES: [Cause; 10] = [
 ];
 
 /// Returns a node's `rejected_connections`, or the error reply if it refuses even this query.
-fn refusals(world: &World, node: u32) -> Option<Result<u64, String>> {
+fn refusals(world: &World, node: NodeId) -> Option<Result<u64, String>> {
     let replies = world.peek(world.name_of_host(node), &[vec!["INFO", "stats"]]).ok()?;
     if let Some(error) = replies.first()?.as_error() {
         return Some(Err(String::from_utf8_lossy(error).into_owned()));

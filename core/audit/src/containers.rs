@@ -8,7 +8,7 @@ use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::{Container, GapKind, Mount, MountSource, Op};
 use vitrine_core::sim::setup::CONF_PATH;
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_kubernetes::path::join;
 use vitrine_lab::layout::{config_of, is_sentinel};
 use vitrine_lab::scale::machine;
@@ -24,13 +24,13 @@ pub fn is_persistent(mount: &Mount) -> bool {
 }
 
 /// Returns how long `docker stop` waits before it sends SIGKILL.
-pub fn grace_us(world: &World, node: u32) -> u64 {
+pub fn grace_us(world: &World, node: NodeId) -> u64 {
     machine(world, node).supervisor.map_or(GRACE_US, |it| it.stop_timeout_us)
 }
 
 /// Reports the containers whose server would not start under real Docker. The simulated servers do run, so no
 /// scenario can show this.
-pub fn start_failure(world: &World, nodes: &[u32]) -> Option<Symptom> {
+pub fn start_failure(world: &World, nodes: &[NodeId]) -> Option<Symptom> {
     let mut seen = OrdSet::new();
     let reasons = nodes.iter().filter_map(|&node| world.spec(node).container.start_failure.as_deref());
     // The import's gap for a reason also names the services that have it.
@@ -43,12 +43,12 @@ pub fn start_failure(world: &World, nodes: &[u32]) -> Option<Symptom> {
 
 impl Lab {
     /// Returns a node's container, with the changes of the fix that is being tested.
-    pub fn container(&self, node: u32) -> &Container {
+    pub fn container(&self, node: NodeId) -> &Container {
         self.changed_containers.get(&node).unwrap_or(&self.world.spec(node).container)
     }
 
     /// Returns the files and folders that a running server restarts from, and that a new container lacks. They need not exist yet.
-    pub fn ephemeral_files(&self, node: u32) -> Vec<String> {
+    pub fn ephemeral_files(&self, node: NodeId) -> Vec<String> {
         let Container { data_dir: Some(folder), mounts, .. } = self.container(node) else {
             return Vec::new();
         };
@@ -63,7 +63,7 @@ impl Lab {
 
     /// Deletes the files that a stopped server loses with its container. `before` is an earlier state in
     /// which the server still runs, so that its configuration can be read.
-    pub fn remove_container(&mut self, node: u32, before: &Lab) -> Step {
+    pub fn remove_container(&mut self, node: NodeId, before: &Lab) -> Step {
         let Container { data_dir: Some(folder), mounts, .. } = before.container(node) else { return Ok(()) };
         // The ACL file comes with the image or a mount, although the simulated disk has it beside the data.
         let acl_file = config_of(&before.world, node).map_or("", |config| &config.aclfile);

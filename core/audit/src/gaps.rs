@@ -5,6 +5,7 @@ use crate::cause::Cause;
 use crate::pods::container_of;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::{Gap, GapKind};
+use vitrine_data::NodeId;
 use vitrine_kubernetes::manifest::Source;
 
 /// The causes that lie in a server's own settings and mounts.
@@ -19,7 +20,7 @@ pub fn may_explain(gaps: &[Gap], cause: Cause) -> bool {
 
 /// Returns whether a node's data folder is a guess: its entry point is unknown, and it mounts a persistent
 /// volume. The real server may keep its data there even if the simulated one does not.
-pub fn has_guessed_folder(world: &World, node: u32) -> bool {
+pub fn has_guessed_folder(world: &World, node: NodeId) -> bool {
     let Some((workload, container)) = container_of(world, node) else { return false };
     let mut volumes = container.mounts.iter().filter_map(|mount| workload.template.volume(&mount.volume));
     container.has_unknown_entry_point()

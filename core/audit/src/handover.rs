@@ -10,7 +10,7 @@ use crate::lab::Step;
 use crate::trial::Trial;
 use vitrine_core::sim::machine::{MachineChange, MachinePart};
 use vitrine_core::sim::model::Op;
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::layout::config_of;
 use vitrine_lab::scale::machine;
 
@@ -23,7 +23,7 @@ const STEP_US: u64 = 10_000;
 
 /// The interval in which a deleted master still fed replicas after one of them had been promoted.
 pub struct Overlap {
-    master: u32,
+    master: NodeId,
     from_us: u64,
     to_us: u64,
 }
@@ -38,7 +38,7 @@ impl Overlap {
         deletions.filter(|it| layout.is_master(it.node)).find_map(|deletion| {
             let shard = &layout.shards[layout.shard_of(deletion.node)?];
             let [masters, _] = deletion.masters.as_ref()?;
-            let first = |events: &[(u32, u64)], from_us: u64| {
+            let first = |events: &[(NodeId, u64)], from_us: u64| {
                 let own = events.iter().filter(|it| it.1 >= from_us && shard.replicas.contains(&it.0));
                 own.min_by_key(|it| it.1).copied()
             };

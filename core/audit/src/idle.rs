@@ -9,7 +9,7 @@ use crate::measurement::Symptom;
 use crate::probe::Session;
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::show_name;
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::layout::{Layout, config_of};
 
 /// The longest `repl-timeout` that is waited for, in seconds.
@@ -19,13 +19,13 @@ const TIMEOUT_LINE: &str = "MASTER timeout";
 
 /// A replication link, with the settings that keep it alive.
 struct Link {
-    replica: u32,
-    master: u32,
+    replica: NodeId,
+    master: NodeId,
     timeout_s: i32,
     ping_s: i32,
 }
 
-fn link(world: &World, replica: u32, master: u32) -> Option<Link> {
+fn link(world: &World, replica: NodeId, master: NodeId) -> Option<Link> {
     let timeout_s = config_of(world, replica)?.repl_timeout;
     Some(Link { replica, master, timeout_s, ping_s: config_of(world, master)?.repl_ping_replica_period })
 }

@@ -26,6 +26,7 @@ use vitrine_core::sim::size::SizeTask;
 use vitrine_core::sim::{Life, World};
 use vitrine_data::numbers::time;
 use vitrine_data::secrets::redacted;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_lab::layout::config_of;
 use vitrine_lab::scale::{self, Scale};
 
@@ -60,7 +61,7 @@ struct Occurrences {
 /// The start of a replica's full sync.
 #[derive(Clone, Copy)]
 pub struct FullSync {
-    pub replica: u32,
+    pub replica: NodeId,
     /// When it was observed.
     pub at_us: u64,
     /// A phrase of the log line that shows it.
@@ -97,18 +98,18 @@ pub struct Incidents {
     /// It is recorded only if the user has declared a data size.
     pub first_full_sync: Option<FullSync>,
     /// The first node that was blocked in a DNS lookup, and the host name.
-    pub lookup: Option<(u32, String)>,
+    pub lookup: Option<(NodeId, String)>,
     /// The deletions and role changes of pods.
     pub pods: Watch,
 }
 
 /// Returns an `expect` condition that holds if a node's log contains `text`.
-pub fn logged(world: &World, node: u32, text: &str) -> String {
+pub fn logged(world: &World, node: NodeId, text: &str) -> String {
     format!("log {} \"*{text}*\"", show_name(world.name_of_host(node)))
 }
 
 /// Returns the symptom of an OOM kill, or of a failed fork or allocation.
-pub fn memory_symptom(world: &World, node: u32, event: &MemoryEvent) -> Symptom {
+pub fn memory_symptom(world: &World, node: NodeId, event: &MemoryEvent) -> Symptom {
     let name = show_name(world.name_of_host(node));
     let (cause, proof) = match event.kind {
         MemoryEventKind::ForkFailed => (Cause::FailedFork, logged(world, node, "Cannot allocate memory")),
@@ -122,10 +123,10 @@ pub fn memory_symptom(world: &World, node: u32, event: &MemoryEvent) -> Symptom 
 impl Incidents {
     /// Starts watching a world. Earlier incidents are ignored.
     pub fn new(world: &World) -> Incidents {
-        let all = 0..world.setup().nodes.len() as u32;
+        let all = node_ids(world);
         let has_machine =
             world.has_pods() || all.clone().any(|node| scale::machine(world, node) != Default::default());
-        let current_state = |node: u32| NodeState {
+        let current_state = |node: NodeId| NodeState {
             last_line: world.log_after(world.name_of_host(node), 0).last().map_or(0, |line| line.number),
             memory_event_us: world
                 .memory_view(world.name_of_host(node))
@@ -140,7 +141,7 @@ impl Incidents {
 
     /// Records the incidents since the last call.
     pub fn observe(&mut self, world: &World) {
-        for node in 0..self.nodes.len() as u32 {
+        for node in 0..self.nodes.len() as NodeId {
             self.read_log(world, node);
             self.read_state(world, node);
         }
@@ -150,7 +151,7 @@ impl Incidents {
             self.pods.observe(world);
         }
         if self.lookup.is_none() {
-            let mut all = 0..world.setup().nodes.len() as u32;
+            let mut all = node_ids(world);
             self.lookup = all.find_map(|node| Some((node, world.hanging_lookup(node)?.to_owned())));
         }
     }
@@ -171,13 +172,13 @@ impl Incidents {
     }
 
     /// Records an incident whose proof is that the node has logged `line`.
-    fn add_logged(&mut self, world: &World, node: u32, cause: Cause, why: String, line: &str) {
+    fn add_logged(&mut self, world: &World, node: NodeId, cause: Cause, why: String, line: &str) {
         let proof = vec![logged(world, node, line)];
         self.add(Symptom { node: Some(node), proof, ..Symptom::new(cause, why, world.now_us()) });
     }
 
     /// Reads a node's new log lines for failed health checks, stop timeouts and full syncs.
-    fn read_log(&mut self, world: &World, node: u32) {
+    fn read_log(&mut self, world: &World, node: NodeId) {
         for line in world.log_after(world.name_of_host(node), self.nodes[node as usize].last_line) {
             let state = &mut self.nodes[node as usize];
             state.last_line = line.number;
@@ -220,7 +221,7 @@ impl Incidents {
     }
 
     /// Updates a node's state, and records new memory events and buffer overflows.
-    fn read_state(&mut self, world: &World, node: u32) {
+    fn read_state(&mut self, world: &World, node: NodeId) {
         let name = world.name_of_host(node);
         let state = &mut self.nodes[node as usize];
         let view = world.size_view(name);
@@ -259,7 +260,7 @@ impl Incidents {
 
     /// Records that a health check has restarted a working server. `line` is a phrase of the log that proves
     /// it.
-    fn judge_unhealthy(&mut self, world: &World, node: u32, line: &str) {
+    fn judge_unhealthy(&mut self, world: &World, node: NodeId, line: &str) {
         let name = world.name_of_host(node);
         let state = &self.nodes[node as usize];
         // A check is meant to find a frozen process, and a full disk has its own finding.
@@ -293,7 +294,7 @@ impl Incidents {
     }
 
     /// Records that a server was killed during its final save.
-    fn judge_stop_timeout(&mut self, world: &World, node: u32, line: &str) {
+    fn judge_stop_timeout(&mut self, world: &World, node: NodeId, line: &str) {
         let Some(RunningTask { task: SizeTask::Save, total_us }) = self.nodes[node as usize].task else {
             return;
         };
@@ -321,7 +322,7 @@ impl Incidents {
     }
 
     /// Records full syncs that keep failing, unless a recurring incident such as an OOM kill explains them.
-    fn judge_full_syncs(&mut self, world: &World, node: u32, phrase: &str) {
+    fn judge_full_syncs(&mut self, world: &World, node: NodeId, phrase: &str) {
         if self.nodes[node as usize].full_syncs < SYNCS_MAX || self.is_hopeless() {
             return;
         }
@@ -348,7 +349,7 @@ impl Incidents {
         else {
             return;
         };
-        let stopped = (0..self.nodes.len() as u32).filter(|&node| world.node_at(node).is_none());
+        let stopped = (0..self.nodes.len() as NodeId).filter(|&node| world.node_at(node).is_none());
         let has_aborted =
             |name: &&str| world.log_after(name, 0).any(|line| line.text.starts_with(ABORTED_LOAD));
         if let Some(name) = stopped.map(|node| world.name_of_host(node)).find(has_aborted) {

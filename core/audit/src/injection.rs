@@ -15,8 +15,8 @@ use crate::trial::{TICK_US, Trial};
 use vitrine_core::sim::fault::{ANY_HOST, DnsTrouble};
 use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::{Direction, Link, Scope, Shape, Unsynced, Workload};
-use vitrine_data::SECOND_US;
 use vitrine_data::audit::Failure;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::health::pods::problems;
 use vitrine_lab::health::{Aspect, Problem};
 use vitrine_lab::scale::machine;
@@ -54,7 +54,7 @@ impl Trial<'_> {
     }
 
     /// Returns how long a node may take to exit after SIGTERM.
-    fn stop_us(&self, node: u32) -> u64 {
+    fn stop_us(&self, node: NodeId) -> u64 {
         if self.session.lab.container(node).misses_sigterm {
             return grace_us(self.world(), node);
         }
@@ -227,8 +227,8 @@ impl Trial<'_> {
     }
 
     /// Shuts some nodes down, and starts them once all have exited. A recreation replaces their containers in between.
-    async fn shut_down(&mut self, nodes: &[u32]) -> Step {
-        let is_running = |trial: &Trial, node: u32| trial.world().trouble_of(node).is_none();
+    async fn shut_down(&mut self, nodes: &[NodeId]) -> Step {
+        let is_running = |trial: &Trial, node: NodeId| trial.world().trouble_of(node).is_none();
         let before = &self.baseline.session.lab;
         for &node in nodes {
             if is_running(self, node) && !before.container(node).misses_sigterm {

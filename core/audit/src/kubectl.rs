@@ -12,9 +12,9 @@ use crate::trial::{TICK_US, Trial};
 use vitrine_core::sim::Target;
 use vitrine_core::sim::kubernetes::{Kind, PodStatus, ShellResult, UNSUPPORTED};
 use vitrine_core::sim::model::{Observation, Op, PodChange};
-use vitrine_data::SECOND_US;
 use vitrine_data::audit::Failure;
 use vitrine_data::numbers::{names, time};
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_kubernetes::manifest::Update;
 use vitrine_lab::health::pods::unready;
 
@@ -151,7 +151,8 @@ impl Trial<'_> {
     /// Reports a pod that fits on no machine.
     fn pending(&self) -> Option<Symptom> {
         let world = self.world();
-        let unscheduled = |&node: &u32| Some((node, world.pod_of(node).filter(|pod| pod.machine.is_none())?));
+        let unscheduled =
+            |&node: &NodeId| Some((node, world.pod_of(node).filter(|pod| pod.machine.is_none())?));
         let (node, pod) = self.case.nodes.iter().find_map(unscheduled)?;
         let is_unschedulable =
             |it: &Observation| matches!(it, Observation::Pod(PodChange::Unschedulable { .. }));

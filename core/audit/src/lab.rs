@@ -8,8 +8,8 @@
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::model::{Container, FaultKind, Op};
 use vitrine_core::sim::{Delay, Link, Target, Workload, World};
-use vitrine_data::SECOND_US;
 use vitrine_data::login::Login;
+use vitrine_data::{NodeId, SECOND_US, node_ids};
 use vitrine_files::login::logins_of;
 use vitrine_lab::experiment::{Budget, Experiment, Tool, advance};
 use vitrine_lab::health::is_looping;
@@ -45,7 +45,7 @@ pub struct Lab {
     /// The faults that [`Lab::throttle`] has added.
     throttles: Vec<FaultKind>,
     /// The containers that a fix has changed, by node. A world only records its containers, and no operation changes them.
-    pub changed_containers: OrdMap<u32, Container>,
+    pub changed_containers: OrdMap<NodeId, Container>,
 }
 
 vitrine_lab::deref_to_experiment!(Lab);
@@ -107,25 +107,25 @@ impl Lab {
 
     /// Kills a node, and keeps it down until it is started explicitly. A supervisor would restart it after a
     /// plain kill, but not during a timed fault.
-    pub fn keep_down(&mut self, node: u32) -> Step {
+    pub fn keep_down(&mut self, node: NodeId) -> Step {
         let is_supervised = self.world.is_pod(node) || restarts_after_kill(&self.world, node);
         let kill = FaultKind::Kill { node: self.name(node) };
         self.act(if is_supervised { kill.lasting(DOWN_US) } else { kill.now() }).map(drop)
     }
 
     /// Runs a command on a node, and waits for its reply.
-    pub async fn send(&mut self, node: u32, command: String) -> Step {
+    pub async fn send(&mut self, node: NodeId, command: String) -> Step {
         self.ask(node, command).await.map(drop)
     }
 
     /// Runs a command on a new connection to a node. Returns the reply as redis-cli prints it.
-    pub async fn ask(&mut self, node: u32, command: String) -> Step<String> {
+    pub async fn ask(&mut self, node: NodeId, command: String) -> Step<String> {
         let login = logins_of(&self.world, node).operator;
         self.ask_as(node, &login, vec![command]).await
     }
 
     /// Like [`Lab::ask`], for several commands of one user. Returns the last reply.
-    pub async fn ask_as(&mut self, node: u32, login: &Login, commands: Vec<String>) -> Step<String> {
+    pub async fn ask_as(&mut self, node: NodeId, login: &Login, commands: Vec<String>) -> Step<String> {
         let terminal =
             self.act(Op::OpenTerminal { target: Target::Node(self.name(node)) })?.ok_or("no terminal")?;
         for line in login.auth().into_iter().chain(commands) {
@@ -145,7 +145,7 @@ impl Lab {
     /// Adds latency between each looping replica and its master. Redis 7.0 reconnects at once after `NOAUTH`,
     /// hundreds of times per second, and simulating that would take minutes.
     fn throttle(&mut self) -> Step {
-        for replica in 0..self.world.setup().nodes.len() as u32 {
+        for replica in node_ids(&self.world) {
             let master = self.world.master_followed_by(replica).filter(|_| is_looping(&self.world, replica));
             let Some(master) = master else { continue };
             let link = Link::both(&self.name(replica), &self.name(master));

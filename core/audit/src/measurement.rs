@@ -5,6 +5,7 @@ use crate::cause::Cause;
 use vitrine_core::sim::kubernetes::Addresses;
 use vitrine_core::sim::model::Gap;
 use vitrine_core::sim::model::RecordedOp;
+use vitrine_data::NodeId;
 use vitrine_data::audit::Outcome;
 
 /// Actions with their virtual times.
@@ -63,7 +64,7 @@ pub struct Symptom {
     /// The shard whose probe a scenario needs.
     pub shard: Option<usize>,
     /// The node that has the problem, if it shows without any failure.
-    pub node: Option<u32>,
+    pub node: Option<NodeId>,
     /// The virtual time at which `proof` holds.
     pub at_us: u64,
     /// Conditions for `expect`. A condition on an error is preceded by the kubectl command that causes it.

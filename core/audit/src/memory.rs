@@ -20,7 +20,7 @@ use vitrine_core::sim::machine::{BYTES_MAX, MachineChange, MachinePart};
 use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_data::audit::{Options, Purpose};
 use vitrine_data::numbers::{NBSP, bytes, time};
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_lab::layout::{Shard, config_of};
 use vitrine_lab::scale::{machine, size};
 
@@ -49,12 +49,12 @@ const LOAD_US_MAX: u64 = 3_600 * SECOND_US;
 const RESTART_POLL_US: u64 = SECOND_US;
 
 /// Returns the memory at which the OOM killer ends a node.
-fn limit_bytes(world: &World, node: u32) -> Option<u64> {
+fn limit_bytes(world: &World, node: NodeId) -> Option<u64> {
     machine(world, node).host?.usable_bytes()
 }
 
 /// Returns the member of a shard with the least memory, and its limit.
-pub fn lowest_limit(world: &World, shard: &Shard) -> Option<(u32, u64)> {
+pub fn lowest_limit(world: &World, shard: &Shard) -> Option<(NodeId, u64)> {
     shard.members().filter_map(|node| Some((node, limit_bytes(world, node)?))).min_by_key(|it| it.1)
 }
 
@@ -67,7 +67,7 @@ pub fn setting_text(size: u64) -> String {
     }
 }
 
-fn maxmemory(world: &World, node: u32) -> Option<u64> {
+fn maxmemory(world: &World, node: NodeId) -> Option<u64> {
     config_of(world, node).map(|it| it.maxmemory).filter(|&bytes| bytes > 0)
 }
 
@@ -80,7 +80,7 @@ pub fn capacity(world: &World, shard: &Shard) -> Option<u64> {
 /// Returns whether a shard has a `maxmemory` or a memory limit to test. The memory of a plain host counts
 /// only if no size is declared. Otherwise the host is tested at the declared size.
 pub fn can_fill(world: &World, shard: &Shard) -> bool {
-    let has_container_limit = |node: u32| {
+    let has_container_limit = |node: NodeId| {
         (world.is_pod(node) || world.spec(node).container.is_of_compose())
             && machine(world, node).host.is_some_and(|it| it.limit_bytes.is_some())
     };
@@ -90,7 +90,7 @@ pub fn can_fill(world: &World, shard: &Shard) -> bool {
 }
 
 /// Returns a session in which a master has almost `allowed` bytes of data, and gets `write_rate` bytes per second.
-async fn nearly_full(baseline: &Baseline, node: u32, allowed: u64, write_rate: u64) -> Step<Session> {
+async fn nearly_full(baseline: &Baseline, node: NodeId, allowed: u64, write_rate: u64) -> Step<Session> {
     let before = baseline.world();
     let name = before.name_of_host(node);
     let used = before.memory_view(name).map_or(0, |it| it.data_bytes);
@@ -136,7 +136,7 @@ async fn save_when_full(baseline: &Baseline, shard: &Shard, write_rate: u64) -> 
 }
 
 /// Returns true if the kubelet restarts a node's container when a probe fails.
-fn has_restarting_probe(world: &World, node: u32) -> bool {
+fn has_restarting_probe(world: &World, node: NodeId) -> bool {
     container_of(world, node).is_some_and(|(_, container)| {
         let [startup, liveness, _] = &container.probes;
         startup.is_some() || liveness.is_some()
@@ -159,7 +159,8 @@ const OTHER_SYMPTOM: Restart = Restart::NotTried("filling or restarting it cause
 /// manifest. There are none if the user has declared a size, because the other failures test that one.
 fn probed_members(world: &World, shard: &Shard) -> Vec<u32> {
     // A replica without files loads its master's data instead.
-    let loads = |node: u32| node != shard.master || config_of(world, node).and_then(save_command).is_some();
+    let loads =
+        |node: NodeId| node != shard.master || config_of(world, node).and_then(save_command).is_some();
     let mut seen = OrdSet::new();
     shard
         .members()
@@ -188,7 +189,7 @@ async fn wait_while(session: &mut Session, us_max: u64, condition: impl Fn(&Worl
 ///
 /// # Errors
 /// The load outlasts [`LOAD_US_MAX`]. A probe could still kill the node, so that must not pass.
-async fn restart_when_full(baseline: &Baseline, shard: &Shard, node: u32, allowed: u64) -> Step<Restart> {
+async fn restart_when_full(baseline: &Baseline, shard: &Shard, node: NodeId, allowed: u64) -> Step<Restart> {
     let before = baseline.world();
     let name = before.name_of_host(node);
     let Some(command) = config_of(before, node).and_then(save_command) else {

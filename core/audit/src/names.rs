@@ -4,6 +4,7 @@
 //! and to propose IP addresses as the fix.
 
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_lab::layout::Shard;
 
 /// Returns a line with an IP address in place of the node that it names; `None` if it names none.
@@ -21,14 +22,14 @@ pub fn with_address(world: &World, line: &str) -> Option<String> {
     };
     let name = words.get(at)?.trim_matches('"');
     let node = world.setup().nodes.iter().position(|node| node.name.eq_ignore_ascii_case(name))?;
-    let ip = world.node_entry(node as u32)?.ip;
+    let ip = world.node_entry(node as NodeId)?.ip;
     words[at] = &ip;
     Some(words.join(" "))
 }
 
 /// Returns the lines with host names in a node's current file, or else in its original one. A Sentinel still
 /// uses names that it has since rewritten out of its file.
-pub fn lines_with_names(world: &World, node: u32) -> Vec<String> {
+pub fn lines_with_names(world: &World, node: NodeId) -> Vec<String> {
     let named_lines = |conf: &str| {
         let lines = conf.lines().filter(|line| with_address(world, line).is_some());
         lines.map(|line| line.trim().to_owned()).collect::<Vec<_>>()
@@ -38,7 +39,7 @@ pub fn lines_with_names(world: &World, node: u32) -> Vec<String> {
 }
 
 /// Returns the nodes that may look up a name during a failover by Sentinels.
-pub fn users(world: &World, shard: &Shard) -> Vec<u32> {
+pub fn users(world: &World, shard: &Shard) -> Vec<NodeId> {
     let all = shard.sentinels.iter().copied().chain(shard.members()).filter(|_| !shard.sentinels.is_empty());
     all.filter(|&node| !lines_with_names(world, node).is_empty()).collect()
 }

@@ -16,9 +16,9 @@ use vitrine_core::sim::model::Op;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_core::sim::workload::{Distribution, Keys, Pace, Sizes};
 use vitrine_core::sim::{Workload, World};
-use vitrine_data::SECOND_US;
 use vitrine_data::login::Login;
 use vitrine_data::secrets::redacted;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_files::login::logins_of;
 use vitrine_lab::layout::{Layout, Shard, config_of, node_with_address};
 use vitrine_lab::outage::{Outage, OutageMeter};
@@ -39,7 +39,7 @@ pub struct Probe {
     /// The pause between two writes.
     think_us: u64,
     /// The node that acknowledged its last write.
-    pub master: u32,
+    pub master: NodeId,
     /// The key of that write.
     pub key: Rc<str>,
     /// It could read that key back before any failure.
@@ -72,7 +72,7 @@ pub fn workload_name(world: &World, purpose: &str, shard: &Shard) -> String {
 }
 
 /// Returns the login for a master: from its files, or else from the user's last workload.
-fn login_for(world: &World, master: u32) -> Login {
+fn login_for(world: &World, master: NodeId) -> Login {
     let logins = logins_of(world, master);
     let mut workload_logins = world.ops().filter_map(|op| match op {
         Op::StartWorkload { workload, .. } if !workload.password.is_empty() => {
@@ -88,7 +88,7 @@ fn login_for(world: &World, master: u32) -> Login {
 }
 
 /// Returns the key prefixes that a login's ACL rules let it write, such as `app:` for `~app:*`.
-pub fn prefixes_for(world: &World, master: u32, login: &Login) -> Vec<String> {
+pub fn prefixes_for(world: &World, master: NodeId, login: &Login) -> Vec<String> {
     let users = world.users(world.name_of_host(master)).unwrap_or_default();
     let rules = users.iter().filter(|user| user.name == login.name()).flat_map(|user| &user.allows);
     let patterns = Vec::from_iter(rules.flat_map(|allowed| allowed.keys.split(' ')));
@@ -101,7 +101,7 @@ pub fn prefixes_for(world: &World, master: u32, login: &Login) -> Vec<String> {
 /// Returns whether a workload finds this shard through its Sentinels. It takes the master's name and the
 /// Sentinels' passwords from their first configuration.
 fn is_discoverable(world: &World, shard: &Shard) -> bool {
-    let is_usable = |&sentinel: &u32| {
+    let is_usable = |&sentinel: &NodeId| {
         let conf = &world.setup().nodes[sentinel as usize].conf;
         let lines = conf.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
         let mut monitored = lines.filter(|words| words.len() > 2 && words[..2] == ["sentinel", "monitor"]);
@@ -327,7 +327,7 @@ impl Session {
     }
 
     /// Returns the node that last acknowledged a write, for each shard.
-    pub fn masters(&self) -> Vec<u32> {
+    pub fn masters(&self) -> Vec<NodeId> {
         self.probes.iter().map(|probe| probe.master).collect()
     }
 }

@@ -8,16 +8,16 @@ use crate::lab::Step;
 use crate::symmetry::running_settings;
 use std::rc::Rc;
 use vitrine_core::sim::model::{FaultKind, Op};
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::health::pods::problems;
 use vitrine_lab::layout::config_of;
 
 /// Returns the replicas that a failover may promote, and whose settings differ from their master's or
 /// make them replicas again at every start.
-pub fn differing_replicas(baseline: &Baseline) -> Vec<u32> {
+pub fn differing_replicas(baseline: &Baseline) -> Vec<NodeId> {
     let mut found = Vec::new();
     for shard in baseline.layout.shards.iter().filter(|it| it.slot.is_some() || !it.sentinels.is_empty()) {
-        let may_be_promoted = |node: u32| {
+        let may_be_promoted = |node: NodeId| {
             config_of(baseline.world(), node).is_some_and(|config| match shard.slot {
                 Some(_) => !config.cluster_replica_no_failover,
                 None => config.replica_priority > 0,
@@ -27,8 +27,8 @@ pub fn differing_replicas(baseline: &Baseline) -> Vec<u32> {
         let replicas = shard.replicas.iter().copied().filter(|&node| may_be_promoted(node));
         // A start script decides a pod's role under Sentinel, and may assume that the first pod is the master.
         let first = replicas.clone().next().filter(|_| shard.slot.is_none());
-        let is_scripted = |node: u32| first == Some(node) && baseline.world().is_pod(node);
-        let returns = |node: u32| is_scripted(node) || baseline.world().returns_as_replica(node);
+        let is_scripted = |node: NodeId| first == Some(node) && baseline.world().is_pod(node);
+        let returns = |node: NodeId| is_scripted(node) || baseline.world().returns_as_replica(node);
         found.extend(replicas.filter(|&node| returns(node) || running_settings(baseline, node) != of_master));
     }
     found.retain(|&node| baseline.problems.iter().all(|problem| problem.node != node));
@@ -36,7 +36,7 @@ pub fn differing_replicas(baseline: &Baseline) -> Vec<u32> {
 }
 
 /// Returns the baseline in which a replica has replaced its master.
-pub async fn with_master(baseline: &Baseline, replica: u32) -> Step<Rc<Baseline>> {
+pub async fn with_master(baseline: &Baseline, replica: NodeId) -> Step<Rc<Baseline>> {
     if let Some(known) = baseline.promoted.borrow().get(&replica) {
         return known.clone();
     }
@@ -47,7 +47,7 @@ pub async fn with_master(baseline: &Baseline, replica: u32) -> Step<Rc<Baseline>
 
 /// Returns a baseline in which a replica has replaced its master. Its siblings are paused or down meanwhile, so that it
 /// is the only candidate.
-async fn promote(baseline: &Baseline, replica: u32) -> Step<Baseline> {
+async fn promote(baseline: &Baseline, replica: NodeId) -> Step<Baseline> {
     let mut session = baseline.session.clone();
     let mut layout = baseline.layout.clone();
     let shard_index = layout.shard_of(replica).ok_or("the replica has no shard")?;

@@ -7,6 +7,7 @@ use crate::cause::Cause;
 use crate::directives::evicts_any_key;
 use crate::measurement::Harm;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_data::audit::{Failure, Options, Purpose};
 use vitrine_lab::layout::Layout;
 
@@ -31,7 +32,7 @@ pub fn has_failover(world: &World) -> bool {
 
 /// Returns whether a node is declared a cache. Without a declaration, it must evict any key and have no
 /// persistence.
-fn is_cache(world: &World, node: u32, options: &Options) -> bool {
+fn is_cache(world: &World, node: NodeId, options: &Options) -> bool {
     let own = options.node_purposes.iter().find(|it| it.0 == world.name_of_host(node));
     match own.map(|it| it.1).or(options.purpose) {
         Some(stated) => stated == Purpose::Cache,

@@ -7,6 +7,7 @@ use crate::trial::Trial;
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::show_name;
 use vitrine_core::sim::machine::RestartPolicy;
+use vitrine_data::NodeId;
 use vitrine_data::audit::{Failure, TargetKind};
 use vitrine_data::numbers::names;
 use vitrine_lab::layout::{Layout, config_of};
@@ -16,7 +17,7 @@ use vitrine_lab::scale::machine;
 ///
 /// The simulator records the supervisor of the server process. That matches the container's policy only if
 /// the server is the container's main process, or if the container is known to stay down at boot.
-pub fn policy(world: &World, layout: &Layout, node: u32) -> Option<RestartPolicy> {
+pub fn policy(world: &World, layout: &Layout, node: NodeId) -> Option<RestartPolicy> {
     let container = &world.spec(node).container;
     let is_alone = layout.nodes.iter().all(|&it| it == node || !layout.share_host(it, node));
     let is_known =
@@ -26,7 +27,7 @@ pub fn policy(world: &World, layout: &Layout, node: u32) -> Option<RestartPolicy
 
 impl Trial<'_> {
     /// Returns the nodes that Docker, and not the audit, must start after a power loss of all nodes.
-    pub fn rebooted(&self) -> Vec<u32> {
+    pub fn rebooted(&self) -> Vec<NodeId> {
         let is_reboot = (self.case.kind, self.case.failure) == (TargetKind::All, Failure::PowerLoss);
         let has_policy = |node| policy(self.baseline.world(), &self.baseline.layout, node).is_some();
         self.case.nodes.iter().copied().filter(|&node| is_reboot && has_policy(node)).collect()

@@ -18,6 +18,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use vitrine_core::sim::World;
 use vitrine_data::audit::{Fix, Options};
+use vitrine_data::node_ids;
 use vitrine_data::numbers::names;
 
 /// The approximate number of extra runs that try to reproduce a finding whose scenarios failed to replay.
@@ -144,7 +145,7 @@ impl Runner {
     /// # Errors
     /// The options are invalid, or the world is too large.
     pub fn new(world: &World, options: Options) -> Result<Runner, AuditError> {
-        let nodes = (0..world.setup().nodes.len() as u32).filter(|&node| !world.is_removed(node)).count();
+        let nodes = node_ids(world).filter(|&node| !world.is_removed(node)).count();
         if world.is_managed() {
             return Err(AuditError::ManagedService);
         }

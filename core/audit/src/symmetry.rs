@@ -11,6 +11,7 @@ use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Scope, World};
+use vitrine_data::NodeId;
 use vitrine_lab::layout::{Layout, config_of};
 use vitrine_lab::task::yield_now;
 
@@ -58,7 +59,7 @@ fn tampered(world: &World) -> OrdSet<String> {
 
 /// Returns a directive without the node's own names and addresses, so that equivalent nodes compare equal.
 /// For example, `bind 10.0.0.1` becomes `bind $0` on the node with that address.
-fn anonymized(baseline: &Baseline, entry: &NodeEntry, node: u32, name: &str, value: &str) -> String {
+fn anonymized(baseline: &Baseline, entry: &NodeEntry, node: NodeId, name: &str, value: &str) -> String {
     let world = baseline.world();
     let settings = &baseline.settings[node as usize];
     let anonymous = pods::without_identity(world, node, value);
@@ -90,7 +91,7 @@ fn anonymized(baseline: &Baseline, entry: &NodeEntry, node: u32, name: &str, val
 }
 
 /// Returns the settings of a running node, without its role and its own names and addresses.
-pub fn running_settings(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
+pub fn running_settings(baseline: &Baseline, node: NodeId) -> Option<Vec<String>> {
     let entry = baseline.world().node_entry(node)?;
     let config = config_of(baseline.world(), node)?;
     let settings = baseline.settings[node as usize]
@@ -104,7 +105,7 @@ pub fn running_settings(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
 
 /// Returns everything that may affect how a node fails, as lines without its own names and addresses. Nodes
 /// with equal fingerprints start in the same class.
-fn fingerprint(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
+fn fingerprint(baseline: &Baseline, node: NodeId) -> Option<Vec<String>> {
     let world = baseline.world();
     let settings = &baseline.settings[node as usize];
     let entry = world.node_entry(node)?;
@@ -169,9 +170,9 @@ pub async fn classes(baseline: &Baseline, caches: &[usize]) -> Vec<usize> {
     // Split the classes by their members' neighbors until nothing changes.
     let mut classes = numbered(fingerprints);
     loop {
-        let neighbors = |node: u32| {
-            let group = |is_in: &dyn Fn(u32) -> bool| {
-                let nodes: Vec<u32> = layout.nodes.iter().copied().filter(|&other| is_in(other)).collect();
+        let neighbors = |node: NodeId| {
+            let group = |is_in: &dyn Fn(NodeId) -> bool| {
+                let nodes: Vec<NodeId> = layout.nodes.iter().copied().filter(|&other| is_in(other)).collect();
                 let own = nodes.iter().filter(|&&other| layout.shard_of(other) == layout.shard_of(node));
                 (sorted(own.map(|&other| classes[other as usize])), signature(layout, &classes, &nodes))
             };
@@ -193,7 +194,7 @@ pub async fn classes(baseline: &Baseline, caches: &[usize]) -> Vec<usize> {
 }
 
 /// Describes a set of nodes by their classes, grouped by shard. Sets with equal signatures are equivalent.
-pub fn signature(layout: &Layout, classes: &[usize], nodes: &[u32]) -> Vec<Vec<usize>> {
+pub fn signature(layout: &Layout, classes: &[usize], nodes: &[NodeId]) -> Vec<Vec<usize>> {
     let mut by_shard: OrdMap<Option<usize>, Vec<usize>> = OrdMap::new();
     for &node in nodes {
         by_shard.entry(layout.shard_of(node)).or_default().push(classes[node as usize]);

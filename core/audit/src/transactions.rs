@@ -9,6 +9,7 @@ use crate::probe::{Probe, prefixes_for};
 use crate::trial::{TICK_US, Trial};
 use vitrine_core::node::Node;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_data::login::Login;
 
 /// A temporary password for logging in as another user, whose own password may be known only as a hash.
@@ -44,7 +45,7 @@ fn twice(master: &Node, user: &str, write: &[&str]) -> Option<Vec<String>> {
 }
 
 /// Finds a write that some user may send to the probe's master, but that the default user of an `exposed` node may not run.
-fn find_skipped(world: &World, probe: &Probe, exposed: &[u32]) -> Option<Skipped> {
+fn find_skipped(world: &World, probe: &Probe, exposed: &[NodeId]) -> Option<Skipped> {
     let master = world.node_at(probe.master)?;
     let own = Login { user: probe.workload.user.clone(), password: probe.workload.password.clone() };
     let users = world.users(world.name_of_host(probe.master))?.into_iter().filter(|user| user.is_on);
@@ -58,7 +59,7 @@ fn find_skipped(world: &World, probe: &Probe, exposed: &[u32]) -> Option<Skipped
         let keys = Vec::from_iter(prefixes.map(|prefix| format!("{prefix}audit:transaction:{{{tag}}}")));
         let mut writes = keys.iter().flat_map(|key| WRITES.map(|(name, rest)| [&[name, key], rest].concat()));
         let write = writes.find(|write| {
-            let skips = |&node: &u32| world.node_at(node).is_some_and(|it| !it.permits("default", write));
+            let skips = |&node: &NodeId| world.node_at(node).is_some_and(|it| !it.permits("default", write));
             master.permits(login.name(), write) && exposed.iter().any(skips)
         })?;
         Some(Skipped { commands: twice(master, login.name(), &write)?, login, needs_password })
@@ -67,8 +68,8 @@ fn find_skipped(world: &World, probe: &Probe, exposed: &[u32]) -> Option<Skipped
 
 impl Trial<'_> {
     /// Returns the nodes of a shard that this run restarts, and that load transactions as a restricted default user.
-    fn exposed_nodes(&self, shard: usize) -> Vec<u32> {
-        let is_exposed = |&node: &u32| {
+    fn exposed_nodes(&self, shard: usize) -> Vec<NodeId> {
+        let is_exposed = |&node: &NodeId| {
             let server = self.baseline.world().node_at(node);
             self.hits(node) && server.is_some_and(|it| it.config().appendonly && it.replay_user().is_some())
         };
@@ -94,7 +95,7 @@ impl Trial<'_> {
     }
 
     /// Sends the commands as their user, with a temporary password if one is needed.
-    async fn write_transaction(&mut self, master: u32, skipped: Skipped) -> Step {
+    async fn write_transaction(&mut self, master: NodeId, skipped: Skipped) -> Step {
         let Skipped { login, needs_password, commands } = skipped;
         let lab = &mut self.session.lab;
         let user = word(login.name());

@@ -8,8 +8,8 @@ use crate::case::Case;
 use crate::measurement::Symptom;
 use crate::probe::Session;
 use vitrine_core::sim::World;
-use vitrine_data::SECOND_US;
 use vitrine_data::audit::{Failure, TargetKind};
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::health::Problem;
 use vitrine_lab::scale::{machine, restarts_after_kill};
 
@@ -39,7 +39,7 @@ pub struct Trial<'a> {
     /// The shards whose isolated master still accepted writes at the end of the partition.
     pub split: Vec<usize>,
     /// The nodes that exited because their disk was full.
-    pub exited: Vec<u32>,
+    pub exited: Vec<NodeId>,
     /// What did not recover.
     pub problems: Vec<Problem>,
     /// What kept a drain or a reboot from finishing.
@@ -56,7 +56,7 @@ impl Trial<'_> {
     }
 
     /// Returns whether a node is one of those that fail.
-    pub fn hits(&self, node: u32) -> bool {
+    pub fn hits(&self, node: NodeId) -> bool {
         self.case.failure != Failure::Save && self.case.nodes.contains(&node)
     }
 
@@ -71,7 +71,7 @@ impl Trial<'_> {
     /// Returns whether a supervisor starts the killed node before the others can notice.
     pub fn is_supervised_kill(&self) -> bool {
         let world = self.baseline.world();
-        let is_quick = |&node: &u32| {
+        let is_quick = |&node: &NodeId| {
             let delay_us = machine(world, node).supervisor.map_or(0, |it| it.backoff_us);
             let is_soon = delay_us <= self.baseline.layout.wait_us().max(SECOND_US);
             world.is_pod(node) || restarts_after_kill(world, node) && is_soon
@@ -80,7 +80,7 @@ impl Trial<'_> {
     }
 
     /// Returns whether a cluster node has lost its nodes.conf with its disk.
-    pub fn has_new_id(&self, node: u32) -> bool {
+    pub fn has_new_id(&self, node: NodeId) -> bool {
         let is_member = self.baseline.world().node_at(node).is_some_and(|server| server.cluster().is_some());
         self.case.failure == Failure::LostDisk && self.hits(node) && is_member
     }

@@ -30,8 +30,8 @@ use vitrine_core::sim::model::{Deployment, Gap, GapImpact, GapKind, Gaps, Op};
 use vitrine_core::sim::setup::Setup as ReleasedSetup;
 use vitrine_core::sim::{Life, World};
 use vitrine_core::version::Version;
-use vitrine_data::SECOND_US;
 use vitrine_data::audit::Options;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_files::incoming::{Found, Images, Note, Offer, PageFile, Problem, Servers, recognise};
 use vitrine_files::outgoing::Secrets;
 use vitrine_files::pod_start;
@@ -445,7 +445,7 @@ impl Setup {
     pub fn groups(&self) -> Vec<Vec<String>> {
         let Ok(world) = self.world() else { return Vec::new() };
         let layout = Layout::of(&world);
-        let name = |node: u32| world.name_of_host(node).to_owned();
+        let name = |node: NodeId| world.name_of_host(node).to_owned();
         let mut groups: BTreeMap<Option<u32>, Vec<String>> = BTreeMap::new();
         for shard in &layout.shards {
             let nodes = shard.members().chain(shard.sentinels.iter().copied());

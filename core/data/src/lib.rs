@@ -6,11 +6,13 @@
 pub mod audit;
 pub mod device;
 pub mod login;
+mod nodes;
 pub mod numbers;
 pub mod runbook;
 pub mod secrets;
 mod verdict;
 
+pub use nodes::{NodeId, node_ids};
 pub use verdict::{Level, Verdict};
 
 /// A second, in microseconds.

@@ -8,6 +8,7 @@ use vitrine_collections::OrdMap;
 use vitrine_core::config::text::split_args;
 use vitrine_core::sim::World;
 use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_data::NodeId;
 use vitrine_data::login::{Login, Logins};
 
 /// The result of applying an ACL user's rules. Selectors are ignored.
@@ -181,7 +182,7 @@ pub fn logins_in(conf: &str, read: impl FnOnce(&str) -> Option<Vec<u8>>) -> Logi
 }
 
 /// The logins of a node of a world. While it runs, its ACL says which password of the default user holds.
-pub fn logins_of(world: &World, node: u32) -> Logins {
+pub fn logins_of(world: &World, node: NodeId) -> Logins {
     let name = world.name_of_host(node);
     let read = |path: &str| world.read_file(name, path);
     let mut users = Users::of(&Lines::of_conf(&text(&read(CONF_PATH).unwrap_or_default())), read);

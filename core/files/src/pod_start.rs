@@ -6,6 +6,7 @@ use crate::words;
 use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::{ContainerStatus, PodStatus};
 use vitrine_data::secrets::redacted;
+use vitrine_data::{NodeId, node_ids};
 
 /// How many pods that are not ready get an explanation.
 const EXPLAINED_MAX: usize = 3;
@@ -25,7 +26,7 @@ fn last_line(world: &World, pod: &PodStatus, container: &ContainerStatus) -> Opt
 }
 
 /// Returns a line of a node's configuration that has a variable in place of a value.
-fn unexpanded_line(world: &World, node: u32) -> Option<String> {
+fn unexpanded_line(world: &World, node: NodeId) -> Option<String> {
     let lines =
         world.setup().nodes[node as usize].conf.lines().filter(|it| !it.trim_start().starts_with('#'));
     let is_variable = |rest: &str| rest.starts_with(|c: char| c.is_ascii_uppercase() || "{(".contains(c));
@@ -63,8 +64,9 @@ pub fn last_message(world: &World, pod: &PodStatus) -> String {
 
 /// Explains a cluster that is down although its pods are ready.
 fn cluster_problem(world: &World) -> Option<String> {
-    let nodes = 0..world.setup().nodes.len() as u32;
-    let is_down = |&node: &u32| world.node_at(node).and_then(|it| it.cluster_view()).is_some_and(|it| !it.ok);
+    let nodes = node_ids(world);
+    let is_down =
+        |&node: &NodeId| world.node_at(node).and_then(|it| it.cluster_view()).is_some_and(|it| !it.ok);
     let node = nodes.filter(is_down).min_by_key(|&node| unexpanded_line(world, node).is_none())?;
     let why = world.formation().and_then(|it| it.error.or(it.obstacle));
     let why = why.map(|it| format!(": {}", redacted(&it))).unwrap_or_default();

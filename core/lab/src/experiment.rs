@@ -11,6 +11,7 @@ use crate::task::yield_now;
 use std::ops::DerefMut;
 use vitrine_core::sim::language::Host;
 use vitrine_core::sim::{Progress, World};
+use vitrine_data::NodeId;
 
 /// The work that an experiment may do.
 pub struct Budget {
@@ -44,7 +45,7 @@ impl Experiment {
         self.world.now_us()
     }
 
-    pub fn name(&self, node: u32) -> String {
+    pub fn name(&self, node: NodeId) -> String {
         self.world.name_of_host(node).to_owned()
     }
 

@@ -9,8 +9,8 @@ use vitrine_core::sentinel::view::Place;
 use vitrine_core::sim::World;
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::store::slot::{SLOTS, key_slot};
-use vitrine_data::SECOND_US;
 use vitrine_data::numbers::count;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_kubernetes::manifest::{Container, Workload};
 
 /// The longest timeout that a run waits for.
@@ -27,20 +27,20 @@ const CHAIN_LEN_MAX: usize = 8;
 #[derive(Clone, Debug)]
 pub struct Shard {
     /// The master's number.
-    pub master: u32,
+    pub master: NodeId,
     /// The numbers of its running replicas.
-    pub replicas: Vec<u32>,
+    pub replicas: Vec<NodeId>,
     /// One of its hash slots, in a cluster.
     pub slot: Option<u16>,
     /// The name under which Sentinels monitor it; empty if none does.
     pub group: String,
     /// The numbers of the Sentinels that monitor it.
-    pub sentinels: Vec<u32>,
+    pub sentinels: Vec<NodeId>,
 }
 
 impl Shard {
     /// Returns the master and its replicas.
-    pub fn members(&self) -> impl Iterator<Item = u32> + '_ {
+    pub fn members(&self) -> impl Iterator<Item = NodeId> + '_ {
         std::iter::once(self.master).chain(self.replicas.iter().copied())
     }
 }
@@ -49,7 +49,7 @@ impl Shard {
 #[derive(Clone, Debug, Default)]
 pub struct Layout {
     /// All nodes that were not removed.
-    pub nodes: Vec<u32>,
+    pub nodes: Vec<NodeId>,
     /// The IP address of every node, by number.
     pub ips: Vec<String>,
     /// Each running master with its running replicas.
@@ -67,12 +67,12 @@ pub struct Layout {
 }
 
 /// Returns the configuration of a running server or Sentinel.
-pub fn config_of(world: &World, node: u32) -> Option<&Config> {
+pub fn config_of(world: &World, node: NodeId) -> Option<&Config> {
     world.node_at(node).or_else(|| world.sentinel_node(node)).map(|running| running.config())
 }
 
 /// Returns the directives of a running node with their values, as `CONFIG GET *` does.
-pub fn settings_of(world: &World, node: u32) -> Vec<(String, String)> {
+pub fn settings_of(world: &World, node: NodeId) -> Vec<(String, String)> {
     let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
     let running = world.node_at(node).or_else(|| world.sentinel_node(node));
     let all = running.map(|running| running.versioned_config().get(&[b"*"]));
@@ -83,7 +83,7 @@ pub fn settings_of(world: &World, node: u32) -> Vec<(String, String)> {
 pub const ACL: &str = "user";
 
 /// Returns the settings of a running node, including its ACL.
-pub fn state_of(world: &World, node: u32) -> Vec<(String, String)> {
+pub fn state_of(world: &World, node: NodeId) -> Vec<(String, String)> {
     let mut settings = settings_of(world, node);
     let users = world.users(world.name_of_host(node)).map(|users| users.into_iter().map(|user| user.line));
     // CONFIG REWRITE adds this flag to users, and it changes nothing by default.
@@ -93,12 +93,12 @@ pub fn state_of(world: &World, node: u32) -> Vec<(String, String)> {
 }
 
 /// Returns the node at `IP:PORT`.
-pub fn node_with_address(world: &World, address: &str) -> Option<u32> {
+pub fn node_with_address(world: &World, address: &str) -> Option<NodeId> {
     let (ip, port) = address.rsplit_once(':')?;
     world.node_of_address(ip, port.parse().ok()?)
 }
 
-pub fn is_sentinel(world: &World, node: u32) -> bool {
+pub fn is_sentinel(world: &World, node: NodeId) -> bool {
     world.program_of(node).is_some_and(|kind| !kind.holds_data())
 }
 
@@ -107,7 +107,7 @@ pub fn is_loopback(ip: &str) -> bool {
 }
 
 /// Returns the node that a Sentinel reaches at an address. A loopback address can mean its own host.
-pub fn node_at(world: &World, sentinel: u32, place: &Place) -> Option<u32> {
+pub fn node_at(world: &World, sentinel: NodeId, place: &Place) -> Option<u32> {
     world.node_at_place(place).or_else(|| {
         let own = world.node_entry(sentinel).filter(|_| is_loopback(&place.0))?;
         world.node_at_place(&(own.ip, place.1))
@@ -115,12 +115,12 @@ pub fn node_at(world: &World, sentinel: u32, place: &Place) -> Option<u32> {
 }
 
 /// Returns the master at the top of a node's replication chain, or the master that has replaced it.
-fn master_of(world: &World, mut node: u32) -> Option<u32> {
+fn master_of(world: &World, mut node: NodeId) -> Option<u32> {
     for _ in 0..CHAIN_LEN_MAX {
         let server = world.node_at(node)?;
         if !server.is_replica() {
             let named = server.cluster().is_none().then(|| world.named_master(node)).flatten();
-            let is_master = |&named: &u32| world.node_at(named).is_some_and(|it| !it.is_replica());
+            let is_master = |&named: &NodeId| world.node_at(named).is_some_and(|it| !it.is_replica());
             return Some(named.filter(is_master).unwrap_or(node));
         }
         node = world.master_followed_by(node)?;
@@ -129,7 +129,7 @@ fn master_of(world: &World, mut node: u32) -> Option<u32> {
 }
 
 /// Returns the shard of a master, without its replicas; `None` for a cluster node without slots.
-fn shard_of(world: &World, master: u32) -> Option<Shard> {
+fn shard_of(world: &World, master: NodeId) -> Option<Shard> {
     let server = world.node_at(master)?;
     let mut shard =
         Shard { master, replicas: Vec::new(), slot: None, group: String::new(), sentinels: Vec::new() };
@@ -172,8 +172,8 @@ pub fn shards(world: &World) -> Vec<Shard> {
 impl Layout {
     /// Inspects a world.
     pub fn of(world: &World) -> Layout {
-        let nodes: Vec<u32> = world.present_nodes().iter().map(|(node, _)| *node).collect();
-        let masters: Vec<(u32, Option<u32>)> =
+        let nodes: Vec<NodeId> = world.present_nodes().iter().map(|(node, _)| *node).collect();
+        let masters: Vec<(NodeId, Option<NodeId>)> =
             nodes.iter().map(|&node| (node, master_of(world, node))).collect();
         let top_masters = masters.iter().filter(|(node, master)| *master == Some(*node));
         let mut shards: Vec<Shard> = top_masters.filter_map(|(node, _)| shard_of(world, *node)).collect();
@@ -210,7 +210,7 @@ impl Layout {
         self.retry_us = self.retry_us.max(retry_us.min(4 * TIMEOUT_US_MAX));
     }
 
-    fn add_sentinel(&mut self, world: &World, sentinel: u32) {
+    fn add_sentinel(&mut self, world: &World, sentinel: NodeId) {
         for view in world.sentinel_view(sentinel).map(|view| view.masters).unwrap_or_default() {
             self.add_timeouts(
                 us_of_ms(view.down_after_ms),
@@ -227,24 +227,25 @@ impl Layout {
     }
 
     /// Returns the index of a server's shard.
-    pub fn shard_of(&self, node: u32) -> Option<usize> {
+    pub fn shard_of(&self, node: NodeId) -> Option<usize> {
         self.shards.iter().position(|shard| shard.master == node || shard.replicas.contains(&node))
     }
 
     /// Returns whether a node is the master of a shard.
-    pub fn is_master(&self, node: u32) -> bool {
+    pub fn is_master(&self, node: NodeId) -> bool {
         self.shards.iter().any(|shard| shard.master == node)
     }
 
     /// Returns whether two nodes share a host. Nodes with a loopback address count as being on separate
     /// hosts.
-    pub fn share_host(&self, a: u32, b: u32) -> bool {
+    pub fn share_host(&self, a: NodeId, b: NodeId) -> bool {
         self.ips[a as usize] == self.ips[b as usize] && !is_loopback(&self.ips[a as usize])
     }
 
     /// Returns whether several nodes make up a setup on one host: on loopback, at one IP address, or in a Compose project.
     pub fn is_on_one_host(&self, world: &World) -> bool {
-        let all = |fits: &dyn Fn(u32) -> bool| self.nodes.len() > 1 && self.nodes.iter().all(|&it| fits(it));
+        let all =
+            |fits: &dyn Fn(NodeId) -> bool| self.nodes.len() > 1 && self.nodes.iter().all(|&it| fits(it));
         self.nodes.iter().filter(|&&it| is_loopback(&self.ips[it as usize])).count() > 1
             || all(&|node| self.share_host(node, self.nodes[0]) && !world.is_pod(node))
             || all(&|node| world.spec(node).container.is_of_compose())

@@ -10,6 +10,7 @@ use vitrine_core::sim::memory::MemoryEvent;
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::size::{SizeEstimate, SizeView};
 use vitrine_data::numbers::{bytes, time};
+use vitrine_data::{NodeId, node_ids};
 
 /// The temporary server in [`estimate`] gets this many steps of `PROBE_STEP_US` to create its sample.
 const PROBE_STEPS: u32 = 100;
@@ -28,34 +29,34 @@ pub struct Scale {
 }
 
 /// Returns the machine of a node.
-pub fn machine(world: &World, node: u32) -> Machine {
+pub fn machine(world: &World, node: NodeId) -> Machine {
     world.machine_of(world.name_of_host(node)).unwrap_or_default()
 }
 
 /// Returns the size of a running server that has declared data.
-pub fn size(world: &World, node: u32) -> Option<SizeView> {
+pub fn size(world: &World, node: NodeId) -> Option<SizeView> {
     world.size_view(world.name_of_host(node)).filter(|view| view.bytes > 0)
 }
 
 /// Returns whether a supervisor starts a node again after SIGKILL.
-pub fn restarts_after_kill(world: &World, node: u32) -> bool {
+pub fn restarts_after_kill(world: &World, node: NodeId) -> bool {
     machine(world, node).supervisor.is_some_and(|it| it.restart != RestartPolicy::No)
 }
 
 /// Returns whether a server is loading its data, or is in a full sync as the replica.
-pub fn is_catching_up(world: &World, node: u32) -> bool {
+pub fn is_catching_up(world: &World, node: NodeId) -> bool {
     let Some(server) = world.node_at(node) else { return false };
     let is_syncing = || server.status().master.is_some_and(|it| it.syncing) || world.awaits_snapshot(node);
     server.loading() || (server.is_replica() && !server.replication().link_up() && is_syncing())
 }
 
 /// Returns the last time that a node's host ran out of memory, as in an OOM kill or a failed fork.
-pub fn last_memory_event(world: &World, node: u32) -> Option<MemoryEvent> {
+pub fn last_memory_event(world: &World, node: NodeId) -> Option<MemoryEvent> {
     world.memory_view(world.name_of_host(node))?.last
 }
 
 /// Returns whether a server runs without its declared data, although no command has removed that.
-pub fn has_lost_its_data(world: &World, node: u32) -> bool {
+pub fn has_lost_its_data(world: &World, node: NodeId) -> bool {
     let is_empty =
         || world.node_at(node).is_some() && size(world, node).is_none() && !is_catching_up(world, node);
     machine(world, node).size.is_some()
@@ -64,15 +65,14 @@ pub fn has_lost_its_data(world: &World, node: u32) -> bool {
 }
 
 /// Returns a replica's own buffer for the writes during a full sync, if that uses two connections.
-pub fn sync_buffer(world: &World, replica: u32) -> Option<SyncBuffer> {
+pub fn sync_buffer(world: &World, replica: NodeId) -> Option<SyncBuffer> {
     world.node_at(replica)?.sync_buffer_for(world.node_at(world.master_followed_by(replica)?)?)
 }
 
 /// Returns a sentence on a master whose full syncs overflow their output buffer, and how often they have.
-pub fn overflow(world: &World, master: u32) -> Option<(String, u64)> {
+pub fn overflow(world: &World, master: NodeId) -> Option<(String, u64)> {
     let view = size(world, master)?;
-    let replicas =
-        (0..world.setup().nodes.len() as u32).filter(|&it| world.master_followed_by(it) == Some(master));
+    let replicas = node_ids(world).filter(|&it| world.master_followed_by(it) == Some(master));
     let replica_buffer = replicas.filter_map(|it| sync_buffer(world, it)?.limit_bytes).min();
     let replica_buffer = replica_buffer.map_or_else(String::new, |limit| {
         format!(" The replica itself buffers only the first {}.", bytes(limit))
@@ -90,7 +90,7 @@ pub fn overflow(world: &World, master: u32) -> Option<(String, u64)> {
 
 /// Returns the durations for a server that does not have its data in memory. Only a running server can estimate
 /// them, so this starts one with the same costs, disk and network.
-fn estimate(world: &World, node: u32, size: Size) -> Option<SizeEstimate> {
+fn estimate(world: &World, node: NodeId, size: Size) -> Option<SizeEstimate> {
     let node_conf = world.conf_on_disk(node);
     let mut probe = world.spec(node).clone();
     let lines = node_conf.lines().filter(|line| line.starts_with("repl-diskless-"));
@@ -117,8 +117,8 @@ impl Scale {
 
     /// Raises the figures to those of a world at this instant.
     pub fn include(&mut self, world: &World) {
-        let nodes = 0..world.setup().nodes.len() as u32;
-        let mut largest_unloaded: Option<(u32, Size)> = None;
+        let nodes = node_ids(world);
+        let mut largest_unloaded: Option<(NodeId, Size)> = None;
         for node in nodes.filter(|&node| world.has_declared_size() && !world.is_removed(node)) {
             let declared = machine(world, node).size.unwrap_or_default();
             self.write_bytes_per_s = self.write_bytes_per_s.max(declared.write_bytes_per_s);

@@ -18,6 +18,7 @@ use vitrine_core::sim::process::LogLine;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Life, World, marks};
+use vitrine_data::NodeId;
 use vitrine_data::numbers::{bytes, time};
 use vitrine_protocol::on_call::screen::{App, Host, Screen, Server, time_of_day};
 
@@ -30,7 +31,7 @@ pub(crate) fn log_line(line: &LogLine) -> String {
 }
 
 /// Returns a node's label in the list of servers, such as `replica` or `host down`.
-fn state(run: &Run, node: u32, entry: &NodeEntry) -> String {
+fn state(run: &Run, node: NodeId, entry: &NodeEntry) -> String {
     let pod = run.world.pod_of(node).filter(|pod| pod.status != "Running");
     if let Some(pod) = pod.filter(|_| !entry.process.has_process() && entry.process != Life::PowerLost) {
         return pod.status;
@@ -52,7 +53,7 @@ fn state(run: &Run, node: u32, entry: &NodeEntry) -> String {
 }
 
 /// Returns the labels and values of a host's table, without the rows that do not apply.
-fn facts(world: &World, node: u32, entry: &NodeEntry) -> Vec<(String, String)> {
+fn facts(world: &World, node: NodeId, entry: &NodeEntry) -> Vec<(String, String)> {
     let name = &entry.name;
     let since = time(world.now_us() - entry.since_us);
     let process = match &entry.process {
@@ -110,7 +111,7 @@ impl Shift {
             is_running: is_running(world, name),
             settings: settings(world, name),
         };
-        let server = |(node, entry): &(u32, NodeEntry)| Server {
+        let server = |(node, entry): &(NodeId, NodeEntry)| Server {
             name: entry.name.clone(),
             node: *node,
             address: format!("{}:{}", entry.ip, entry.port),

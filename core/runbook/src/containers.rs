@@ -2,16 +2,17 @@
 
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::model::{Container, Mount};
+use vitrine_data::NodeId;
 
 #[derive(Default)]
 pub struct Containers {
     /// What `docker run` has created, by node.
-    pub created: OrdMap<u32, Container>,
-    pub removed: OrdSet<u32>,
+    pub created: OrdMap<NodeId, Container>,
+    pub removed: OrdSet<NodeId>,
     /// The containers that were created with `--rm`.
-    pub ephemeral: OrdSet<u32>,
+    pub ephemeral: OrdSet<NodeId>,
     /// New standalone servers, such as one that tests a backup. Their keys are not the application's.
-    pub scratch: OrdSet<u32>,
+    pub scratch: OrdSet<NodeId>,
     /// The mounts of a temporary container without a server, while it runs a command.
     pub helper: Option<Vec<Mount>>,
 }

@@ -18,6 +18,7 @@ use crate::script::skipped::{Walk, address};
 use crate::script::tree;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
+use vitrine_data::runbook::LineNumber;
 use vitrine_shell::syntax::{Command, Kind, Statement};
 
 /// The maximum number of distinct commands tracked inside `ssh`, `sh -c` and `eval`.
@@ -27,7 +28,7 @@ const NESTED_MAX: usize = 2_000;
 /// different hosts, ports and IDs.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Label {
-    line: u32,
+    line: LineNumber,
     words: String,
 }
 
@@ -42,7 +43,7 @@ fn label(command: &Command) -> Label {
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Site {
     /// The report line that gets its results.
-    pub line: u32,
+    pub line: LineNumber,
     /// Its address or, in a nested script, a hash of its label.
     pub id: u64,
 }
@@ -58,7 +59,7 @@ pub struct Coverage {
     /// first command.
     blocks: OrdSet<(usize, Label)>,
     /// The lines in which a nested script ran.
-    lines_with_nested_script: OrdSet<u32>,
+    lines_with_nested_script: OrdSet<LineNumber>,
     /// The most recently started command.
     pub current: Site,
     /// The addresses of the commands that `||` follows.
@@ -66,7 +67,7 @@ pub struct Coverage {
     /// Whether the current command is one of them.
     pub has_fallback: bool,
     /// The `xargs` commands that should change a server, by the line that gets their results.
-    xargs_commands: OrdMap<u32, Skipped>,
+    xargs_commands: OrdMap<LineNumber, Skipped>,
     /// The words of the runbook's text.
     words: OrdSet<Vec<u8>>,
     /// The commands that changed something.
@@ -74,7 +75,7 @@ pub struct Coverage {
     /// The state-changing Redis commands, each with whether a server has ever accepted it.
     pub accepted: OrdMap<Site, bool>,
     /// The lines with an unsupported command that may change state.
-    pub refused: OrdSet<u32>,
+    pub refused: OrdSet<LineNumber>,
     /// The variables that the user has set.
     pub supplied: OrdSet<String>,
     pub has_arguments: bool,
@@ -156,7 +157,7 @@ impl Coverage {
     }
 
     /// Marks a command as reached. `line` is the report line that gets its results.
-    pub fn begin_command(&mut self, command: &Command, line: u32) {
+    pub fn begin_command(&mut self, command: &Command, line: LineNumber) {
         self.has_fallback = self.with_fallback.contains(&address(command));
         let is_xargs = command.name() == "xargs" && command.source.contains("-cli");
         if is_xargs && self.runbook.outline.effects.of_command(command) >= Effect::Yes {
@@ -178,7 +179,7 @@ impl Coverage {
     }
 
     /// Records an unsupported command in this line, if it may change state.
-    pub fn record_unsupported(&mut self, command: &Command, line: u32) {
+    pub fn record_unsupported(&mut self, command: &Command, line: LineNumber) {
         if self.runbook.outline.effects.of_command(command) != Effect::No {
             self.refused.insert(line);
         }
@@ -204,7 +205,7 @@ impl Coverage {
     }
 
     /// Returns whether a line has a step that did not run, as in `test && step`. That makes the check incomplete.
-    pub fn has_skipped_branch(&self, line: u32) -> bool {
+    pub fn has_skipped_branch(&self, line: LineNumber) -> bool {
         self.skipped().iter().any(|it| it.line == line && it.reason == Reason::Branch)
     }
 
@@ -266,8 +267,9 @@ impl Coverage {
             .into_iter()
             .filter(|(it, _)| !forwarding_alternatives.contains(&address(it)))
             .map(|it| it.1);
-        let has_run =
-            |line: &u32| self.refused.contains(line) || self.changed.iter().any(|site| site.line == *line);
+        let has_run = |line: &LineNumber| {
+            self.refused.contains(line) || self.changed.iter().any(|site| site.line == *line)
+        };
         let idle_xargs =
             self.xargs_commands.iter().filter(|(line, _)| !has_run(line)).map(|(_, batch)| batch);
         let nested = self.nested.values().flatten().chain(idle_xargs).cloned();

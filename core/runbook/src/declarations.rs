@@ -11,7 +11,7 @@ use crate::programs::is_program;
 use crate::read::Runbook;
 use crate::words::file_name;
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_data::runbook::{Declaration, Inputs};
+use vitrine_data::runbook::{Declaration, Inputs, LineNumber};
 
 pub const UNRELATED: &str = "unrelated";
 pub const MEANS: &str = "means ";
@@ -40,7 +40,7 @@ pub struct Suggestion {
 struct Declared {
     value: String,
     /// The lines that it has applied to.
-    lines: OrdSet<u32>,
+    lines: OrdSet<LineNumber>,
 }
 
 #[derive(Default)]
@@ -52,7 +52,7 @@ pub struct Declarations {
     /// The script of a `means` declaration is running.
     pub is_substituting: bool,
     /// For each line whose declaration has replaced a command's output, the first words of that command.
-    pub readers: OrdMap<u32, Vec<String>>,
+    pub readers: OrdMap<LineNumber, Vec<String>>,
 }
 
 /// Returns whether a name consists of the first words of a command. The program's folder is optional.
@@ -102,7 +102,7 @@ impl Declarations {
         self.given.get(name).map(|declared| declared.value.as_str())
     }
 
-    pub fn record_use(&mut self, name: &str, line: u32) {
+    pub fn record_use(&mut self, name: &str, line: LineNumber) {
         if let Some(declared) = self.given.get_mut(name) {
             declared.lines.insert(line);
         }
@@ -114,7 +114,7 @@ impl Declarations {
     }
 
     /// Returns whether a command that did not run is an unknown program that is declared unrelated.
-    pub fn excuses(&mut self, text: &str, line: u32) -> bool {
+    pub fn excuses(&mut self, text: &str, line: LineNumber) -> bool {
         let words: Vec<&str> = text.split_whitespace().collect();
         let Some(name) = self.name_for(&words) else { return false };
         let is_excused = self.value(&name) == Some(UNRELATED) && !is_program(file_name(words[0]));

@@ -4,6 +4,7 @@
 
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_data::login::Login;
 use vitrine_files::login::logins_of;
 use vitrine_kubernetes::manifest::data_of;
@@ -41,12 +42,12 @@ pub fn example(world: &World) -> String {
 
     // Choose the first master that has a replica, or else the first node.
     let master_and_replica = (0..nodes.len())
-        .filter_map(|replica| Some((world.master_followed_by(replica as u32)? as usize, replica)))
-        .filter(|&(master, _)| !world.is_removed(master as u32))
+        .filter_map(|replica| Some((world.master_followed_by(replica as NodeId)? as usize, replica)))
+        .filter(|&(master, _)| !world.is_removed(master as NodeId))
         .min();
-    let first = (0..nodes.len()).find(|&node| !world.is_removed(node as u32)).unwrap_or(0);
+    let first = (0..nodes.len()).find(|&node| !world.is_removed(node as NodeId)).unwrap_or(0);
     let server = master_and_replica.map_or(first, |(master, _)| master);
-    let config = world.node_at(server as u32).map(|server| server.config());
+    let config = world.node_at(server as NodeId).map(|server| server.config());
 
     let Login { user, password } = logins_of(world, server as u32).operator;
     let login = if password.is_empty() {
@@ -55,8 +56,8 @@ pub fn example(world: &World) -> String {
         format!("export REDISCLI_AUTH={}\n", quoted(&password))
     };
 
-    if let Some(pod) = world.pod_of(server as u32) {
-        let container = world.workload_of(server as u32).map_or("", |it| it.1);
+    if let Some(pod) = world.pod_of(server as NodeId) {
+        let container = world.workload_of(server as NodeId).map_or("", |it| it.1);
         let user = if user.is_empty() { user } else { format!(" --user {}", quoted(&user)) };
         let login = if password.is_empty() { String::new() } else { format!("{user} -a \"$PASSWORD\"") };
         let secret = secret_lookup(world, &password);
@@ -76,7 +77,7 @@ pub fn example(world: &World) -> String {
             let is_member = |at: &usize| {
                 *at != server
                     && world
-                        .node_at(*at as u32)
+                        .node_at(*at as NodeId)
                         .and_then(|node| node.cluster_glance())
                         .is_some_and(|view| view.known > 1)
             };
@@ -85,7 +86,7 @@ pub fn example(world: &World) -> String {
             let others: Vec<String> =
                 others.iter().map(|&at| format!("{}:{}", nodes[at].ip, nodes[at].port)).collect();
             let (head, body) = DISK_CHANGE.split_at(DISK_CHANGE.find("\n\n").unwrap_or(0));
-            let dir = crate::tools::data_folder_on_host(world.spec(server as u32));
+            let dir = crate::tools::data_folder_on_host(world.spec(server as NodeId));
             let body = dir.map_or(body.to_owned(), |dir| body.replace("/var/lib/redis/$MASTER_PORT", &dir));
             let title = head.lines().take(2).collect::<Vec<_>>().join("\n");
             format!(

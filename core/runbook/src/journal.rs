@@ -13,25 +13,27 @@ use crate::dataset::{Dataset, Difference, Key};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::World;
 use vitrine_core::sim::size::SizeTask;
+use vitrine_data::NodeId;
+use vitrine_data::runbook::LineNumber;
 use vitrine_files::release::Release;
 
 /// A time, and the line that is responsible for what happens then.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Moment {
     pub at_us: u64,
-    pub line: u32,
+    pub line: LineNumber,
 }
 
 /// A reason why a goal is not reached, with the line at fault.
 #[derive(Clone)]
 pub struct Miss {
-    pub line: u32,
+    pub line: LineNumber,
     pub text: String,
     pub advice: String,
 }
 
 impl Miss {
-    pub fn new(line: u32, text: impl Into<String>, advice: impl Into<String>) -> Miss {
+    pub fn new(line: LineNumber, text: impl Into<String>, advice: impl Into<String>) -> Miss {
         Miss { line, text: text.into(), advice: advice.into() }
     }
 }
@@ -46,7 +48,7 @@ pub struct Credential {
 
 impl Credential {
     /// Returns those that a node accepts; `None` if it is not running.
-    pub fn all_of(world: &World, node: u32) -> Option<OrdSet<Credential>> {
+    pub fn all_of(world: &World, node: NodeId) -> Option<OrdSet<Credential>> {
         let mut all = OrdSet::new();
         for user in world.users(world.name_of_host(node))?.into_iter().filter(|it| it.is_on) {
             // The line has the format of `ACL LIST`.
@@ -63,7 +65,7 @@ impl Credential {
 pub type Grants = OrdMap<String, Vec<String>>;
 
 /// Returns the grants of a node's users.
-pub fn grants_of(world: &World, node: u32) -> Grants {
+pub fn grants_of(world: &World, node: NodeId) -> Grants {
     let mut grants = Grants::new();
     for user in world.users(world.name_of_host(node)).unwrap_or_default() {
         let lists = user.allows.iter().flat_map(|it| [&it.keys, &it.channels, &it.commands]);
@@ -76,7 +78,7 @@ pub fn grants_of(world: &World, node: u32) -> Grants {
 /// A login that the runbook has tried, as with `redis-cli -a PASSWORD PING`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LoginTest {
-    pub line: u32,
+    pub line: LineNumber,
     pub login: Credential,
     /// The script tests the status or captures the reply, so it may expect a refusal.
     pub is_evaluated: bool,
@@ -88,18 +90,18 @@ pub struct Baseline {
     pub at_us: u64,
     /// The data of the masters.
     pub data: Dataset,
-    pub credentials: OrdMap<u32, OrdSet<Credential>>,
-    pub grants: OrdMap<u32, Grants>,
-    pub releases: OrdMap<u32, Release>,
+    pub credentials: OrdMap<NodeId, OrdSet<Credential>>,
+    pub grants: OrdMap<NodeId, Grants>,
+    pub releases: OrdMap<NodeId, Release>,
     /// The nodes that were already evicting keys.
-    pub full_caches: OrdSet<u32>,
+    pub full_caches: OrdSet<NodeId>,
 }
 
 /// A read of a server's dump or AOF, as by `cp`.
 #[derive(Clone)]
 pub struct FileRead {
-    pub node: u32,
-    pub line: u32,
+    pub node: NodeId,
+    pub line: LineNumber,
     /// The task that writes this file.
     pub task: SizeTask,
     /// The runbook had asked this node to save.
@@ -108,12 +110,12 @@ pub struct FileRead {
     pub follows_poll: bool,
     pub has_save_failed: bool,
     /// The line that started the task, if it was still running.
-    pub unfinished_line: Option<u32>,
+    pub unfinished_line: Option<LineNumber>,
 }
 
 /// A dump that `redis-cli --rdb` has received.
 pub struct DownloadedDump {
-    pub node: u32,
+    pub node: NodeId,
     /// It has all of the node's writes up to this time.
     pub requested_us: u64,
     pub bytes: std::rc::Rc<[u8]>,
@@ -136,7 +138,7 @@ pub struct StoredCopy {
 /// The files that the runbook has put into a node's data folder.
 #[derive(Default)]
 pub struct Placement {
-    pub line: u32,
+    pub line: LineNumber,
     pub at_us: u64,
     /// In order, with their paths in that folder.
     pub files: Vec<DataFile>,
@@ -149,13 +151,13 @@ pub struct Placement {
 /// A movement of data between two servers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Transfer {
-    pub source: u32,
-    pub target: u32,
+    pub source: NodeId,
+    pub target: NodeId,
 }
 
 /// The data of both sides of a copy when the application moved to the target.
 pub struct Cutover {
-    pub line: u32,
+    pub line: LineNumber,
     pub at_us: u64,
     pub source: Dataset,
     pub target: Dataset,
@@ -178,8 +180,8 @@ pub enum Manner {
 /// What one of the runbook's commands has done to a key.
 #[derive(Clone, Copy)]
 pub struct KeyChange {
-    pub node: u32,
-    pub line: u32,
+    pub node: NodeId,
+    pub line: LineNumber,
     pub at_us: u64,
     pub difference: Difference,
     pub manner: Manner,
@@ -199,12 +201,12 @@ pub struct Journal {
     /// The keys that a command such as `EXPIRE` has changed.
     pub with_new_ttl: OrdSet<Key>,
     /// The nodes that have evicted keys.
-    pub evicting: OrdSet<u32>,
+    pub evicting: OrdSet<NodeId>,
     /// The masters whose marker the check has overwritten after a backup was made.
-    pub diverged: OrdSet<u32>,
+    pub diverged: OrdSet<NodeId>,
 
     /// The nodes that have accepted `SAVE` or `BGSAVE`.
-    pub saved: OrdSet<u32>,
+    pub saved: OrdSet<NodeId>,
     pub has_background_save: bool,
     pub reads: Vec<FileRead>,
     pub downloads: Vec<DownloadedDump>,
@@ -215,15 +217,15 @@ pub struct Journal {
     /// The dumps that the check has created in place of the user's earlier backups.
     pub supplied: Vec<DataFile>,
     /// By node.
-    pub placements: OrdMap<u32, Placement>,
+    pub placements: OrdMap<NodeId, Placement>,
     /// The nodes that have received a file that they did not already have.
-    pub with_new_files: OrdSet<u32>,
+    pub with_new_files: OrdSet<NodeId>,
     /// A backup that was copied to where no server reads it.
     pub stray: Option<Miss>,
 
     pub transfers: Vec<Transfer>,
     /// The node on which a command last created keys.
-    pub last_filled: Option<u32>,
+    pub last_filled: Option<NodeId>,
     /// The source of a copy, when it was last seen as a master with keys.
     pub source_data: Dataset,
     /// The source's data at the last step that found the target to be its replica, if the source still had
@@ -235,12 +237,12 @@ pub struct Journal {
     /// Whether the runbook has started a workload.
     pub has_started_clients: bool,
     /// The nodes that those workloads first connect to.
-    pub new_seeds: OrdSet<u32>,
+    pub new_seeds: OrdSet<NodeId>,
     /// For each workload that the runbook has started, the port that each node had then.
-    pub client_ports: OrdMap<String, OrdMap<u32, u16>>,
+    pub client_ports: OrdMap<String, OrdMap<NodeId, u16>>,
 
     /// The line that last changed a user or a password with a command.
-    pub login_line: u32,
+    pub login_line: LineNumber,
     /// The logins that a node accepted after any such command.
     pub interim_logins: OrdSet<Credential>,
     /// The passwords that `ACL SETUSER` has added.
@@ -257,12 +259,12 @@ pub struct Journal {
     /// What keeps the setup from serving as before, once it has settled.
     pub degradations: Vec<Miss>,
     /// The nodes whose systemd unit is left disabled, with the line that disabled it.
-    pub disabled_units: OrdMap<u32, u32>,
+    pub disabled_units: OrdMap<NodeId, LineNumber>,
 }
 
 impl Journal {
     /// Returns whether a server has loaded a downloaded dump with a node's writes up to a time.
-    pub fn has_loaded_download(&self, node: u32, written_us: u64) -> bool {
+    pub fn has_loaded_download(&self, node: NodeId, written_us: u64) -> bool {
         let loaded = self.placements.values().filter(|it| it.loaded_us.is_some() && it.obstacle.is_none());
         loaded.flat_map(|it| &it.files).any(|file| {
             self.downloads

@@ -5,6 +5,7 @@
 //! taken half as often.
 
 use vitrine_core::sim::world::World;
+use vitrine_data::runbook::LineNumber;
 
 /// The maximum number of snapshots. Each one keeps the memory pages that have changed since it was taken.
 const SNAPSHOTS_MAX: usize = 16;
@@ -14,7 +15,7 @@ pub struct Snapshot {
     /// A copy of the world.
     pub world: World,
     /// The line of all steps up to the next snapshot; 0 if they are on several lines.
-    pub line: u32,
+    pub line: LineNumber,
 }
 
 /// The states that a runbook took the servers through.
@@ -32,14 +33,14 @@ pub struct Snapshots {
     kept: Vec<Snapshot>,
     /// How often the line has changed between steps, and the line of the last step.
     changes: u64,
-    line: u32,
+    line: LineNumber,
     /// How often the list was halved.
     halvings: u32,
 }
 
 impl Snapshots {
     /// Records that a step of `line` is about to run.
-    pub fn before_step(&mut self, world: &World, line: u32) {
+    pub fn before_step(&mut self, world: &World, line: LineNumber) {
         if !self.kept.is_empty() && line == self.line {
             return;
         }

@@ -3,7 +3,7 @@
 
 use std::cell::RefCell;
 use vitrine_collections::OrdMap;
-use vitrine_data::runbook::Need;
+use vitrine_data::runbook::{LineNumber, Need};
 
 /// The user's values, and the names that a run has looked up.
 #[derive(Default)]
@@ -11,7 +11,7 @@ pub struct StandIns {
     pub given: OrdMap<String, String>,
     pub asked: RefCell<Vec<Need>>,
     /// The [`Need::advised_line`] of each variable.
-    pub advised: RefCell<OrdMap<String, u32>>,
+    pub advised: RefCell<OrdMap<String, LineNumber>>,
     /// The last failure that the user can resolve with an input.
     pub request: RefCell<Option<String>>,
     /// The units, containers, hosts and workloads that the current command names and the setup lacks.

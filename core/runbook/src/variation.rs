@@ -13,7 +13,7 @@ use std::rc::Rc;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::size::SizeTask;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 
 /// The name of the peak's workload, and the prefix of its keys.
 pub const PEAK: &str = "runbook-peak";
@@ -61,7 +61,7 @@ impl Variation {
     }
 
     /// Returns whether this run tests the runbook's wait for a node's task.
-    pub fn awaits(&self, node: u32, task: SizeTask) -> bool {
+    pub fn awaits(&self, node: NodeId, task: SizeTask) -> bool {
         self.awaited.iter().any(|it| it.node == node && it.task == task)
     }
 

@@ -26,6 +26,7 @@ use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
 use vitrine_core::sim::{NodeSetup, ProgramKind, Setup};
+use vitrine_data::NodeId;
 use vitrine_protocol::beliefs::{Beliefs, Row};
 use vitrine_protocol::faults::{label, name_in_line};
 use vitrine_protocol::model::Endpoint;
@@ -93,7 +94,7 @@ impl Gatherer {
     }
 
     /// Returns a node's shard number. Nodes share it if one has ever replicated the other.
-    pub fn shard_of(&self, node: u32) -> Option<u16> {
+    pub fn shard_of(&self, node: NodeId) -> Option<u16> {
         self.shards.get(node as usize).copied()
     }
 
@@ -103,7 +104,7 @@ impl Gatherer {
     }
 
     /// Returns true if the node has ever reported a node ID.
-    pub fn has_id(&self, node: u32) -> bool {
+    pub fn has_id(&self, node: NodeId) -> bool {
         self.ids.values().any(|&known| u32::from(known) == node)
     }
 
@@ -114,7 +115,7 @@ impl Gatherer {
     }
 
     /// Records a node's ID and shard after it starts or changes its role.
-    pub fn note_role(&mut self, world: &World, index: u32) {
+    pub fn note_role(&mut self, world: &World, index: NodeId) {
         if let Some(cluster) = world.node_at(index).and_then(|node| node.cluster()) {
             self.note_id(cluster.myself().name.as_str(), index as NodeIndex);
         }
@@ -132,7 +133,7 @@ impl Gatherer {
     /// Puts the replicas that a Sentinel remembers into their master's shard. A replaced master starts as a
     /// master again, and nothing else links it to its successor.
     #[inline(never)]
-    fn join_monitored(&mut self, world: &World, sentinel: u32) {
+    fn join_monitored(&mut self, world: &World, sentinel: NodeId) {
         for group in world.sentinel_view(sentinel).into_iter().flat_map(|view| view.masters) {
             let Some(master) = world.node_at_place(&group.watched) else { continue };
             for replica in group.replicas.iter().filter_map(|replica| world.node_at_place(&replica.address)) {
@@ -142,7 +143,7 @@ impl Gatherer {
     }
 
     /// Records a node's last state when its process ends.
-    pub fn note_end(&mut self, world: &World, index: u32) {
+    pub fn note_end(&mut self, world: &World, index: NodeId) {
         let (Some(node), Some(entry)) = (world.node_at(index), world.node_entry(index)) else { return };
         self.note_role(world, index);
         let mut last = self.node(index as usize, &entry, &Some((node.status(), node.cluster_glance())));
@@ -228,11 +229,11 @@ impl Gatherer {
             (0..entries.len()).map(|i| self.node(i, &entries[i], &reports[i])).collect();
         for (i, node) in nodes.iter_mut().enumerate() {
             node.version = world.version_of(&node.name).unwrap_or_default();
-            node.exit_log = exit_log(world, i as u32, &entries[i]);
-            node.p99_us = world.answers(i as u32).quantile(990);
-            node.hold = reports[i].as_ref().and_then(|(status, _)| hold(world, i as u32, status));
+            node.exit_log = exit_log(world, i as NodeId, &entries[i]);
+            node.p99_us = world.answers(i as NodeId).quantile(990);
+            node.hold = reports[i].as_ref().and_then(|(status, _)| hold(world, i as NodeId, status));
             if let Some((_, None)) = &reports[i] {
-                node.replica_of = master_of(world, i as u32);
+                node.replica_of = master_of(world, i as NodeId);
             }
             if let Some(master) = node.replica_of.filter(|_| self.shards[i] >= self.planned) {
                 self.shards[i] = self.shards[usize::from(master)];
@@ -428,7 +429,7 @@ fn unknown(name: &str, program: ProgramKind, shard: u16) -> Node {
 /// Marks the nodes that were removed or scaled away. Such a node is drawn until no running node lists it.
 fn mark_removed(world: &World, nodes: &mut [Node], reports: &[NodeReport]) {
     let views = || reports.iter().flatten().filter_map(|(_, view)| view.as_ref());
-    let is_removed = |index: u32, node: &Node| {
+    let is_removed = |index: NodeId, node: &Node| {
         world.is_removed(index)
             || world.is_pod(index) && !node.process.is_up() && crate::pods::is_scaled_away(world, index)
     };
@@ -454,7 +455,7 @@ pub(crate) fn process(life: &Life, report: &NodeReport) -> Process {
 }
 
 /// Returns the warnings with which a server exited. Redis often logs the cause, and then that it gives up.
-pub(crate) fn exit_log(world: &World, index: u32, entry: &NodeEntry) -> Vec<String> {
+pub(crate) fn exit_log(world: &World, index: NodeId, entry: &NodeEntry) -> Vec<String> {
     let count = match entry.process {
         Life::Exited { code } if code != 0 => 2,
         // The line before the reason quotes redis.conf, and may contain a password.
@@ -487,13 +488,13 @@ fn disk(entry: &NodeEntry, in_process: u64) -> Disk {
     Disk { synced, written, buffered: pending + in_process }
 }
 
-fn master_of(world: &World, replica: u32) -> Option<NodeIndex> {
+fn master_of(world: &World, replica: NodeId) -> Option<NodeIndex> {
     world.master_followed_by(replica).map(|master| master as NodeIndex)
 }
 
 /// Returns the last slow command that blocked a node. Ignores MIGRATE, which blocks once for each slot that
 /// is moved.
-pub(crate) fn hold(world: &World, node: u32, status: &NodeStatus) -> Option<Hold> {
+pub(crate) fn hold(world: &World, node: NodeId, status: &NodeStatus) -> Option<Hold> {
     let hold = status.hold.filter(|hold| hold.command != "migrate")?;
     let ago_us = world.clocks_of(node).mono_us.saturating_sub(hold.since_us);
     let seen_us = world.now_us().saturating_sub(ago_us);
@@ -501,7 +502,7 @@ pub(crate) fn hold(world: &World, node: u32, status: &NodeStatus) -> Option<Hold
 }
 
 fn endpoint(NameView { name, nodes, next }: NameView) -> Endpoint {
-    let indices = |nodes: Vec<u32>| nodes.iter().map(|&node| node as NodeIndex).collect();
+    let indices = |nodes: Vec<NodeId>| nodes.iter().map(|&node| node as NodeIndex).collect();
     let (next_us, next) = next.unwrap_or_default();
     Endpoint { name: name.to_owned(), nodes: indices(nodes), next: indices(next), next_us }
 }
@@ -604,7 +605,7 @@ fn groups(world: &World, cuts: &mut Vec<(NodeIndex, NodeIndex)>) -> Vec<Vec<Node
     for &i in groups.iter().flatten() {
         has_side[usize::from(i)] = true;
     }
-    if groups.len() > 1 && (0..has_side.len()).any(|i| !has_side[i] && !world.is_removed(i as u32)) {
+    if groups.len() > 1 && (0..has_side.len()).any(|i| !has_side[i] && !world.is_removed(i as NodeId)) {
         for (at, group) in groups.iter().enumerate() {
             for &a in groups[..at].iter().flatten() {
                 cuts.extend(group.iter().flat_map(|&b| [(a, b), (b, a)]));
@@ -699,9 +700,9 @@ fn faults(world: &World, entries: &[NodeEntry]) -> Vec<ActiveFault> {
     for (i, node) in entries.iter().enumerate() {
         let stopped_by = |fault: &FaultEntry| fault.stops && fault.fault.node().as_ref() == Some(&node.name);
         if matches!(node.process, Life::Running)
-            || world.is_removed(i as u32)
+            || world.is_removed(i as NodeId)
             // The kubelet starts it.
-            || world.is_pod(i as u32) && !matches!(node.process, Life::Paused | Life::PowerLost)
+            || world.is_pod(i as NodeId) && !matches!(node.process, Life::Paused | Life::PowerLost)
             || active.iter().any(stopped_by)
         {
             continue;

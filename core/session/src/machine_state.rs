@@ -9,6 +9,7 @@ use vitrine_core::sim::memory::MemoryEventKind;
 use vitrine_core::sim::size::{SizeProgress, SizeTask};
 use vitrine_core::sim::supervisor::{Health, SupervisorView};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::{HostMemory, MachineState, Task, TaskKind, Trouble};
 
 /// The index of the class `replica` in `client-output-buffer-limit`.
@@ -16,7 +17,7 @@ const REPLICA_CLASS: usize = 1;
 
 /// Returns the state of a node's machine, unless there is nothing to show. `overflows` counts its failed full
 /// syncs.
-pub fn state(world: &World, index: u32, overflows: u32) -> Option<Box<MachineState>> {
+pub fn state(world: &World, index: NodeId, overflows: u32) -> Option<Box<MachineState>> {
     let name = world.name_of_host(index);
     let settings = world.machine_of(name)?;
     let size = world.has_declared_size().then(|| world.size_view(name)).flatten();
@@ -46,11 +47,11 @@ pub fn state(world: &World, index: u32, overflows: u32) -> Option<Box<MachineSta
 }
 
 /// Returns the progress of a node's save, rewrite, load or full sync, if it has a declared size.
-pub fn task(world: &World, index: u32) -> Option<Task> {
+pub fn task(world: &World, index: NodeId) -> Option<Task> {
     task_of(world, index, world.size_view(world.name_of_host(index))?.progress?)
 }
 
-fn task_of(world: &World, index: u32, mut progress: SizeProgress) -> Option<Task> {
+fn task_of(world: &World, index: NodeId, mut progress: SizeProgress) -> Option<Task> {
     let kind = match progress.task {
         SizeTask::Save => TaskKind::Save,
         SizeTask::Rewrite => TaskKind::Rewrite,
@@ -73,7 +74,12 @@ fn task_of(world: &World, index: u32, mut progress: SizeProgress) -> Option<Task
     Some(Task { kind, percent: percent.map(|percent| percent as u8), left_s })
 }
 
-fn troubles(world: &World, index: u32, supervisor: Option<&SupervisorView>, overflows: u32) -> Vec<Trouble> {
+fn troubles(
+    world: &World,
+    index: NodeId,
+    supervisor: Option<&SupervisorView>,
+    overflows: u32,
+) -> Vec<Trouble> {
     let of_memory = world.memory_trouble(index).map(|event| match event.kind {
         MemoryEventKind::ServerKilled => Trouble::OomKilled,
         MemoryEventKind::ChildKilled => Trouble::ChildKilled,
@@ -105,7 +111,7 @@ pub struct EndlessSync {
 
 /// Returns the figures if a replica's full sync cannot finish with its master's declared size and current
 /// limits.
-pub fn endless_sync(world: &World, replica: u32) -> Option<EndlessSync> {
+pub fn endless_sync(world: &World, replica: NodeId) -> Option<EndlessSync> {
     let master = world.name_of_host(world.master_followed_by(replica)?);
     let config = world.node(master)?.config();
     let rate = world.machine_of(master)?.size?.write_bytes_per_s;

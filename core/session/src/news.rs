@@ -10,6 +10,7 @@ use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::trace::explain::op_words;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::TapeItem;
 use vitrine_protocol::shared::secrets::masked;
 
@@ -30,11 +31,11 @@ pub struct News {
     latest: Option<Item>,
     before: Option<Item>,
     /// The nodes that some node suspects.
-    suspected: OrdSet<u32>,
+    suspected: OrdSet<NodeId>,
     /// Whether the cluster was last reported as down.
     down: bool,
     /// The node that last received slots. A move of a thousand slots counts once.
-    receiver: Option<u32>,
+    receiver: Option<NodeId>,
 }
 
 impl News {
@@ -58,7 +59,7 @@ impl News {
     }
 
     /// Records a change that may have no mark. `by_id` finds a node by its node ID.
-    pub fn follow(&mut self, world: &World, change: &TapeChange, by_id: impl Fn(&str) -> Option<u32>) {
+    pub fn follow(&mut self, world: &World, change: &TapeChange, by_id: impl Fn(&str) -> Option<NodeId>) {
         let text = match (&change.what, change.node) {
             (TapeKind::Action { action }, _) => {
                 let Op::TypeLine { terminal, line } = action.op() else { return };
@@ -79,9 +80,9 @@ impl News {
     fn of_event(
         &mut self,
         world: &World,
-        node: u32,
+        node: NodeId,
         event: &Event,
-        by_id: impl Fn(&str) -> Option<u32>,
+        by_id: impl Fn(&str) -> Option<NodeId>,
     ) -> Option<String> {
         let who = name(world, node);
         match event {
@@ -130,6 +131,6 @@ impl News {
     }
 }
 
-fn name(world: &World, node: u32) -> &str {
+fn name(world: &World, node: NodeId) -> &str {
     &world.setup().nodes[node as usize].name
 }

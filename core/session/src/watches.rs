@@ -5,12 +5,13 @@
 
 use vitrine_core::sentinel::view::{MasterView, ReplicaView, SentinelView};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::{Attempt, Contender, Node, NodeIndex, Verdict, Watch};
 
 /// Sets `watch` for each Sentinel. With several masters, all show the first one that some Sentinel considers
 /// down.
 pub fn add(world: &World, nodes: &mut [Node]) {
-    let views: Vec<(u32, SentinelView)> =
+    let views: Vec<(NodeId, SentinelView)> =
         world.sentinels().filter_map(|index| Some((index, world.sentinel_view(index)?))).collect();
     let mut masters = views.iter().flat_map(|(_, view)| &view.masters);
     let troubled = masters.find(|master| master.is_subjectively_down || master.failover.is_some());
@@ -23,7 +24,7 @@ pub fn add(world: &World, nodes: &mut [Node]) {
 }
 
 /// Returns a Sentinel's view of one of its masters.
-pub fn watch(world: &World, index: u32, view: &SentinelView, master: &MasterView) -> Watch {
+pub fn watch(world: &World, index: NodeId, view: &SentinelView, master: &MasterView) -> Watch {
     // While a leader reconfigures the replicas, its flags are still about the old master.
     let has_moved_on = master.address != master.watched;
     let obstacle = world.failover_wait(index, master);

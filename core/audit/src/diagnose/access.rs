@@ -10,6 +10,7 @@ use crate::trial::Trial;
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::show_name;
 use vitrine_core::sim::users::{Allowed, UserView};
+use vitrine_data::NodeId;
 
 /// Returns a symptom of a shard's current master that needs an operator.
 fn symptom(trial: &Trial, shard: usize, cause: Cause, why: String) -> Symptom {
@@ -87,7 +88,7 @@ fn replaces(new: &UserView, old: &UserView) -> bool {
 
 /// Returns whether an ACL user is for applications. Users for replication and Sentinel need no comparison,
 /// because the run fails to recover without them.
-fn is_for_clients(world: &World, sentinels: &[u32], user: &UserView) -> bool {
+fn is_for_clients(world: &World, sentinels: &[NodeId], user: &UserView) -> bool {
     let names_user = |line: &str| matches!(line.split_whitespace().collect::<Vec<_>>()[..], [_, "auth-user", _, name] if name == user.name);
     let is_for_sentinels = || sentinels.iter().any(|&node| world.conf_on_disk(node).lines().any(names_user));
     user.is_on

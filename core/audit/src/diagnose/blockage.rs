@@ -11,6 +11,7 @@ use crate::measurement::Symptom;
 use crate::trial::{Blockage, Trial};
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::language::show_name;
+use vitrine_data::NodeId;
 use vitrine_data::audit::{Failure, TargetKind};
 use vitrine_data::secrets::redacted;
 use vitrine_lab::health::{is_about_auth, load_failure, write_error};
@@ -41,8 +42,8 @@ fn symptom(trial: &Trial, shard: usize, cause: Cause, why: String) -> Symptom {
 }
 
 /// Returns the running master of a shard, or else the node that was its master last.
-fn current_master(trial: &Trial, shard: usize) -> u32 {
-    let is_serving = |&node: &u32| trial.world().node_at(node).is_some_and(|server| !server.is_replica());
+fn current_master(trial: &Trial, shard: usize) -> NodeId {
+    let is_serving = |&node: &NodeId| trial.world().node_at(node).is_some_and(|server| !server.is_replica());
     let members = trial.baseline.layout.shards[shard].members();
     members
         .filter(is_serving)
@@ -60,12 +61,12 @@ pub fn unexplained(trial: &Trial, shard: usize) -> Symptom {
 }
 
 /// Returns the replicas of a shard that replicate another replica. Their master does not count them.
-fn chained_replicas<'a>(trial: &'a Trial, shard: &'a Shard) -> impl Iterator<Item = u32> + 'a {
-    let is_chained = |&node: &u32| trial.baseline.world().master_followed_by(node) != Some(shard.master);
+fn chained_replicas<'a>(trial: &'a Trial, shard: &'a Shard) -> impl Iterator<Item = NodeId> + 'a {
+    let is_chained = |&node: &NodeId| trial.baseline.world().master_followed_by(node) != Some(shard.master);
     shard.replicas.iter().copied().filter(is_chained)
 }
 
-fn required_replicas(trial: &Trial, master: u32) -> usize {
+fn required_replicas(trial: &Trial, master: NodeId) -> usize {
     config_of(trial.baseline.world(), master).map_or(0, |config| config.min_replicas_to_write as usize)
 }
 
@@ -76,11 +77,12 @@ pub fn has_spare_replica(trial: &Trial, shard_index: usize) -> bool {
 }
 
 /// Explains why a master replies with `NOREPLICAS`.
-pub fn too_few_replicas(trial: &Trial, shard_index: usize, master: u32) -> (Cause, String) {
+pub fn too_few_replicas(trial: &Trial, shard_index: usize, master: NodeId) -> (Cause, String) {
     let world = trial.baseline.world();
     let shard = &trial.baseline.layout.shards[shard_index];
     let required = required_replicas(trial, master);
-    let survivors: Vec<u32> = shard.members().filter(|&node| node != master && !trial.hits(node)).collect();
+    let survivors: Vec<NodeId> =
+        shard.members().filter(|&node| node != master && !trial.hits(node)).collect();
     // The setting is not at fault if a replica that would satisfy it was broken from the start.
     if let Some(problem) = broken(trial, &survivors).filter(|_| survivors.len() >= required) {
         return (Cause::of(problem), format!("{}.", problem.text));

@@ -3,12 +3,13 @@
 use crate::containers::{grace_us, is_persistent};
 use crate::trial::Trial;
 use vitrine_core::sim::model::{Mount, MountSource};
+use vitrine_data::NodeId;
 use vitrine_data::audit::Failure;
 use vitrine_data::numbers::names;
 use vitrine_kubernetes::path::{is_within, join};
 
 /// If the run deleted a server's files, returns a clause that says where they were stored.
-pub fn deleted_files(trial: &Trial, node: u32) -> Option<String> {
+pub fn deleted_files(trial: &Trial, node: NodeId) -> Option<String> {
     let lab = &trial.baseline.session.lab;
     let container = lab.container(node);
     let is_recreated = trial.case.failure == Failure::RecreateAll && trial.hits(node);
@@ -40,7 +41,7 @@ pub fn missed_mounts<'a>(paths: impl Iterator<Item = &'a str>) -> String {
 }
 
 /// Returns the master of a shard and its grace period, if the run has killed it because SIGTERM does not reach it.
-pub fn missed_sigterm(trial: &Trial, shard: usize) -> Option<(u32, u64)> {
+pub fn missed_sigterm(trial: &Trial, shard: usize) -> Option<(NodeId, u64)> {
     let lab = &trial.baseline.session.lab;
     let master = trial.baseline.layout.shards[shard].master;
     let is_stop =

@@ -11,6 +11,7 @@ use vitrine_collections::{OrdSet, OrderBy};
 use vitrine_core::config::{lookup, lookup_in};
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::{quote, show_name};
+use vitrine_data::NodeId;
 use vitrine_data::numbers::names;
 use vitrine_lab::layout::{ACL, state_of};
 use vitrine_lab::task::yield_now;
@@ -43,7 +44,7 @@ fn cause_of(directive: &str) -> Cause {
 }
 
 /// Describes the drift of one node. `changed` has each directive with its value after the restart.
-fn symptom(trial: &Trial, node: u32, cause: Cause, changed: &[&(String, String)]) -> Symptom {
+fn symptom(trial: &Trial, node: NodeId, cause: Cause, changed: &[&(String, String)]) -> Symptom {
     let world = trial.world();
     let name = trial.world().name_of_host(node);
     let directives: Vec<String> = changed.iter().map(|it| format!("`{}`", it.0)).collect();

@@ -10,6 +10,7 @@ use crate::trial::Trial;
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::sentinel::Unfit;
 use vitrine_core::sim::obstacle::sentinel::FailoverWait;
+use vitrine_data::NodeId;
 use vitrine_data::audit::TargetKind;
 use vitrine_data::numbers::names;
 use vitrine_data::secrets::redacted;
@@ -24,8 +25,9 @@ type Reason = (Cause, String, bool);
 pub fn no_failover(trial: &Trial, shard: &Shard) -> Option<Reason> {
     let world = trial.world();
     let master = world.name_of_host(shard.master);
-    let list = |nodes: &[u32]| names(&nodes.iter().map(|&node| world.name_of_host(node)).collect::<Vec<_>>());
-    let survivors: Vec<u32> = shard.replicas.iter().copied().filter(|&node| !trial.hits(node)).collect();
+    let list =
+        |nodes: &[NodeId]| names(&nodes.iter().map(|&node| world.name_of_host(node)).collect::<Vec<_>>());
+    let survivors: Vec<NodeId> = shard.replicas.iter().copied().filter(|&node| !trial.hits(node)).collect();
 
     let (cause, why) = if shard.replicas.is_empty() {
         (Cause::NoReplica, format!("{master} has no replica that could take over."))
@@ -86,7 +88,7 @@ fn is_colocated(trial: &Trial) -> bool {
 }
 
 /// Explains why none of a cluster shard's surviving `replicas` has won an election.
-fn in_cluster(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reason> {
+fn in_cluster(trial: &Trial, shard: &Shard, replicas: &[NodeId]) -> Option<Reason> {
     let world = trial.world();
     let masters = trial.baseline.world().node_at(shard.master)?.cluster()?.masters() as usize;
     let shards = trial.baseline.layout.shards.iter().filter(|shard| shard.slot.is_some());
@@ -122,16 +124,16 @@ fn in_cluster(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reason> 
 }
 
 /// If another Sentinel has the same ID, returns a sentence that says so.
-fn duplicate_id(trial: &Trial, shard: &Shard, sentinel: u32) -> Option<String> {
+fn duplicate_id(trial: &Trial, shard: &Shard, sentinel: NodeId) -> Option<String> {
     let world = trial.baseline.world();
-    let id = |node: u32| world.sentinel_view(node).map(|view| view.id);
+    let id = |node: NodeId| world.sentinel_view(node).map(|view| view.id);
     let twin = shard.sentinels.iter().find(|&&other| other != sentinel && id(other) == id(sentinel))?;
     Some(format!(" It ignores {}, which has the same `sentinel myid`.", world.name_of_host(*twin)))
 }
 
 /// If an ACL denies a Sentinel the hello channel, through which it discovers the others, returns a sentence
 /// that says so.
-fn denied_hello(trial: &Trial, shard: &Shard, sentinel: u32) -> Option<String> {
+fn denied_hello(trial: &Trial, shard: &Shard, sentinel: NodeId) -> Option<String> {
     let world = trial.baseline.world();
     world
         .sentinel_belief(sentinel, Some(&shard.group))
@@ -154,9 +156,9 @@ fn denied_hello(trial: &Trial, shard: &Shard, sentinel: u32) -> Option<String> {
 }
 
 /// Explains why the Sentinels have promoted none of the surviving `replicas`.
-fn with_sentinels(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reason> {
+fn with_sentinels(trial: &Trial, shard: &Shard, replicas: &[NodeId]) -> Option<Reason> {
     let world = trial.world();
-    let survivors: Vec<u32> = shard.sentinels.iter().copied().filter(|&node| !trial.hits(node)).collect();
+    let survivors: Vec<NodeId> = shard.sentinels.iter().copied().filter(|&node| !trial.hits(node)).collect();
     let is_placement =
         is_colocated(trial) && survivors.len() < shard.sentinels.len() && shard.sentinels.len() > 2;
     let placement_or = |cause| if is_placement { Cause::VotersTogether } else { cause };
@@ -215,6 +217,6 @@ fn with_sentinels(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reas
 }
 
 /// Returns a problem with a known cause that one of some nodes had before the failure.
-pub fn broken<'a>(trial: &'a Trial, nodes: &[u32]) -> Option<&'a Problem> {
+pub fn broken<'a>(trial: &'a Trial, nodes: &[NodeId]) -> Option<&'a Problem> {
     trial.baseline.problems.iter().find(|it| nodes.contains(&it.about) && Cause::of(it) != Cause::NoRecovery)
 }

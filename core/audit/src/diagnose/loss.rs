@@ -13,8 +13,8 @@ use vitrine_core::sim::World;
 use vitrine_core::sim::language::show_name;
 use vitrine_core::sim::ledger::{CauseKind, Loss, Risk};
 use vitrine_core::version::Defect;
-use vitrine_data::SECOND_US;
 use vitrine_data::audit::Failure;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::layout::{config_of, settings_of};
 
 /// The longest span of writes whose loss counts as normal for asynchronous replication.
@@ -147,7 +147,8 @@ pub fn losses(
 fn rejoined_master(trial: &Trial) -> Option<Symptom> {
     let world = trial.world();
     let layout = &trial.baseline.layout;
-    let has_rejoined = |node: u32| trial.hits(node) && world.node_at(node).is_some_and(|it| it.is_replica());
+    let has_rejoined =
+        |node: NodeId| trial.hits(node) && world.node_at(node).is_some_and(|it| it.is_replica());
     let shard = layout.shards.iter().position(|it| has_rejoined(it.master));
     let shard = shard.filter(|_| trial.case.failure == Failure::Isolation && layout.scale.bytes > 0)?;
     let topology = &layout.shards[shard];
@@ -179,7 +180,7 @@ fn has_evicted(world: &World, name: &str) -> bool {
 fn has_lost_most_data(trial: &Trial, shard: usize, has_lost_oldest: bool) -> bool {
     let before = trial.baseline.datasets[shard];
     let probe = &trial.session.probes[shard];
-    let lacks_data = |node: u32| {
+    let lacks_data = |node: NodeId| {
         Dataset::of(trial.world(), node).is_some_and(|now| {
             2 * now.persistent < before.persistent || (has_lost_oldest && 2 * now.keys <= before.keys)
         })

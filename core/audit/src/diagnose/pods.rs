@@ -19,7 +19,7 @@ use vitrine_core::sim::World;
 use vitrine_data::audit::Failure;
 use vitrine_data::numbers::{names, time};
 use vitrine_data::secrets::redacted;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_kubernetes::manifest::Source;
 use vitrine_lab::layout::is_sentinel;
 
@@ -111,12 +111,12 @@ pub fn symptoms(trial: &Trial, known: &[Symptom]) -> Vec<Symptom> {
     new.map(symptom).chain(trial.obstacles.iter().cloned()).collect()
 }
 
-fn grace_us(trial: &Trial, node: u32) -> u64 {
+fn grace_us(trial: &Trial, node: NodeId) -> u64 {
     container_of(trial.baseline.world(), node).map_or(0, |it| it.0.template.grace_us)
 }
 
 /// If the run deleted a server's files, returns a clause that says where they were stored.
-fn deleted_files(trial: &Trial, node: u32) -> Option<String> {
+fn deleted_files(trial: &Trial, node: NodeId) -> Option<String> {
     let before = trial.baseline.world();
     let world = trial.world();
     if !before.is_pod(node) {
@@ -163,7 +163,7 @@ fn lost_volume(trial: &Trial, shard: Option<usize>) -> Option<Reason> {
 /// Reports a cluster node that has lost its nodes.conf.
 fn lost_identity(trial: &Trial) -> Option<Reason> {
     let id = |world: &World, node| Some(world.node_at(node)?.cluster()?.myself().name.to_string());
-    let is_new = |&&node: &&u32| {
+    let is_new = |&&node: &&NodeId| {
         id(trial.world(), node).is_some_and(|it| Some(it) != id(trial.baseline.world(), node))
     };
     let place =
@@ -226,16 +226,16 @@ fn no_budget(trial: &Trial) -> Option<Reason> {
     let world = trial.baseline.world();
     let layout = &trial.baseline.layout;
     let first_us = deletions(trial).next().filter(|_| trial.case.failure == Failure::Drain)?.at_us;
-    let evicted_at_once = |nodes: Vec<u32>| -> Vec<u32> {
-        let pod = |node: u32| world.pod_of(node).map(|pod| pod.uid);
+    let evicted_at_once = |nodes: Vec<NodeId>| -> Vec<NodeId> {
+        let pod = |node: NodeId| world.pod_of(node).map(|pod| pod.uid);
         let is_evicted =
-            |&node: &u32| deletions(trial).any(|it| it.at_us == first_us && pod(it.node) == pod(node));
+            |&node: &NodeId| deletions(trial).any(|it| it.at_us == first_us && pod(it.node) == pod(node));
         nodes.into_iter().filter(is_evicted).collect()
     };
 
     let masters = layout.shards.iter().filter(|it| it.slot.is_some()).map(|it| it.master).collect();
     let groups = layout.shards.iter().flat_map(|it| [it.members().collect(), it.sentinels.clone()]);
-    let together = groups.chain([masters]).find_map(|group: Vec<u32>| {
+    let together = groups.chain([masters]).find_map(|group: Vec<NodeId>| {
         let size = group.len();
         Some(evicted_at_once(group)).filter(|evicted| evicted.len() > 1 && 2 * evicted.len() >= size)
     })?;
@@ -289,7 +289,7 @@ fn planned_outage(trial: &Trial, outage: &Symptom) -> Option<Reason> {
         return full_sync(trial, outage).or(handover);
     };
 
-    let lacks_hook = |&node: &u32| {
+    let lacks_hook = |&node: &NodeId| {
         is_sentinel(world, node) && container_of(world, node).is_some_and(|it| it.1.pre_stop.is_none())
     };
     let reason = match (&container_of(world, deletion.node)?.1.pre_stop, &deletion.hook_failure) {

@@ -9,9 +9,9 @@ use crate::cause::Cause;
 use crate::incidents::{FullSync, logged};
 use crate::measurement::{Harm, Symptom};
 use crate::trial::{BREAK_US, Trial};
-use vitrine_data::SECOND_US;
 use vitrine_data::audit::Failure;
 use vitrine_data::numbers::{bytes, time};
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::layout::{Shard, config_of};
 use vitrine_lab::scale::restarts_after_kill;
 
@@ -43,7 +43,7 @@ fn fork_pause(trial: &Trial) -> Option<Symptom> {
     let fork_us = layout.scale.estimate.fork_us;
     let promotion = |shard: &Shard| {
         let text = if shard.slot.is_some() { "Failover election won" } else { "MASTER MODE enabled" };
-        let was_promoted = |node: &&u32| {
+        let was_promoted = |node: &&NodeId| {
             let mut log = world.log_after(world.name_of_host(**node), 0);
             log.any(|line| line.at_us > trial.baseline.world().now_us() && line.text.starts_with(text))
         };

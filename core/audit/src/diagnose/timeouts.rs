@@ -2,8 +2,8 @@
 
 use crate::trial::Trial;
 use vitrine_collections::OrderBy;
-use vitrine_data::SECOND_US;
 use vitrine_data::numbers::names;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::layout::Shard;
 
 /// A failure detection that takes longer than Sentinel's default is a flaw.
@@ -16,11 +16,11 @@ pub(super) const STALL_US_MAX: u64 = 2 * SECOND_US;
 /// Returns the directive that decides when a shard's master counts as down, with its value.
 pub(super) fn timeout_of(trial: &Trial, shard: &Shard) -> String {
     let world = trial.baseline.world();
-    let view_of = |node: u32| world.sentinel_belief(node, Some(&shard.group));
-    let of_sentinel = |&node: &u32| Some((view_of(node)?.down_after_ms, node));
+    let view_of = |node: NodeId| world.sentinel_belief(node, Some(&shard.group));
+    let of_sentinel = |&node: &NodeId| Some((view_of(node)?.down_after_ms, node));
     let of_master = |it: &Shard| Some((world.node_at(it.master)?.config().cluster_node_timeout, it.master));
     let shards = &trial.baseline.layout.shards;
-    let (directive, mut timeouts, quorum_size): (_, Vec<(i64, u32)>, _) = match shard.sentinels.first() {
+    let (directive, mut timeouts, quorum_size): (_, Vec<(i64, NodeId)>, _) = match shard.sentinels.first() {
         Some(&first) => {
             let quorum = view_of(first).map_or(1, |view| view.quorum as usize);
             ("down-after-milliseconds", shard.sentinels.iter().filter_map(of_sentinel).collect(), quorum)

@@ -24,6 +24,7 @@ use vitrine_core::sim::machine::{Machine, RestartPolicy};
 use vitrine_core::sim::model::{Gap, OldModel};
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::sim::workload::Pace;
+use vitrine_data::NodeId;
 use vitrine_data::audit::{Failure, Options, Purpose, Role, Target, TargetKind};
 use vitrine_data::numbers::{bytes, count, names, time};
 use vitrine_files::classes::UNSET_VARIABLE;
@@ -80,7 +81,7 @@ pub struct Plan {
 }
 
 /// Returns the row for a single node, labeled with its current role.
-fn target_of(world: &World, layout: &Layout, node: u32) -> Target {
+fn target_of(world: &World, layout: &Layout, node: NodeId) -> Target {
     let (role, detail) = match world.node_at(node) {
         _ if world.trouble_of(node).is_some() => (Role::Down, "not running".into()),
         _ if is_sentinel(world, node) => (Role::Sentinel, "Sentinel".into()),
@@ -100,10 +101,10 @@ impl Plan {
             Plan { setup: layout.describe(world), version: phrase(&world.versions()), ..Plan::default() };
         plan.old_model = OldModel::of(world.deployment().cost_model);
         plan.purpose = purpose::of(world, options);
-        let name = |node: u32| world.name_of_host(node);
+        let name = |node: NodeId| world.name_of_host(node);
         let caches = purpose::caches(world, layout, options).into_iter();
         plan.caches = caches.map(|at| (at, name(layout.shards[at].master).to_owned())).collect();
-        let list = |nodes: &[u32]| names(&nodes.iter().map(|&node| name(node)).collect::<Vec<_>>());
+        let list = |nodes: &[NodeId]| names(&nodes.iter().map(|&node| name(node)).collect::<Vec<_>>());
 
         for &node in &layout.nodes {
             // Each node gets a row of its own.
@@ -119,7 +120,7 @@ impl Plan {
 
         for &node in &layout.nodes {
             // A host with several nodes gets a row, which is added at its first node.
-            let nodes: Vec<u32> =
+            let nodes: Vec<NodeId> =
                 layout.nodes.iter().copied().filter(|&it| layout.share_host(it, node)).collect();
             // A host with all the nodes gets no row: the "all nodes" row already reboots it.
             if (2..layout.nodes.len()).contains(&nodes.len()) && nodes[0] == node && !world.is_pod(node) {
@@ -170,7 +171,7 @@ impl Plan {
     }
 
     /// Adds a row in which two nodes lose power together.
-    fn add_pair(&mut self, world: &World, layout: &Layout, a: u32, b: u32) {
+    fn add_pair(&mut self, world: &World, layout: &Layout, a: NodeId, b: NodeId) {
         let name = format!("{} + {}", world.name_of_host(a), world.name_of_host(b));
         let detail = [a, b].map(|node| target_of(world, layout, node).detail).join(", ");
         self.add(Target::new(name, TargetKind::Pair, detail), &[a, b], &[Failure::PowerLoss]);
@@ -200,11 +201,12 @@ impl Plan {
     /// Adds a row for a shard that has a declared size or bounded memory, or whose failover depends on host names.
     fn add_shard_cases(&mut self, world: &World, shard: &Shard) {
         let size = scale::size(world, shard.master).and(scale::machine(world, shard.master).size);
-        let saves = |&node: &u32| size.is_some() && config_of(world, node).and_then(save_command).is_some();
+        let saves =
+            |&node: &NodeId| size.is_some() && config_of(world, node).and_then(save_command).is_some();
         let has_writes = size.is_some_and(|size| size.write_bytes_per_s > 0);
         let has_names = !crate::names::users(world, shard).is_empty();
         let can_fill = memory::can_fill(world, shard);
-        let cases: [(Failure, Vec<u32>); 4] = [
+        let cases: [(Failure, Vec<NodeId>); 4] = [
             (Failure::Save, shard.members().filter(saves).collect()),
             (Failure::ShortBreak, shard.replicas.iter().copied().filter(|_| has_writes).collect()),
             (Failure::DnsHang, has_names.then_some(shard.master).into_iter().collect()),
@@ -276,7 +278,7 @@ impl Plan {
     }
 
     /// Adds a row, with a case for each of the failures of these nodes.
-    pub fn add(&mut self, target: Target, nodes: &[u32], failures: &[Failure]) {
+    pub fn add(&mut self, target: Target, nodes: &[NodeId], failures: &[Failure]) {
         let at = self.targets.len();
         self.cases
             .extend(failures.iter().map(|&failure| Case::new(at, target.kind, failure, nodes.to_vec())));
@@ -314,7 +316,7 @@ impl Plan {
             case.nodes.retain(|&node| world.trouble_of(node).is_none());
             case.is_skipped = case.nodes.is_empty() || plan.obstacle.is_some();
             // The loss of a machine with one pod is the loss of that pod.
-            let is_one_pod = |&first: &u32| {
+            let is_one_pod = |&first: &NodeId| {
                 world.is_pod(first) && case.nodes.iter().all(|&it| layout.share_host(it, first))
             };
             let is_like_node = case.kind == TargetKind::Zone && case.nodes.first().is_some_and(is_one_pod);
@@ -483,7 +485,7 @@ impl Plan {
 /// Returns a remark on the nodes that their supervisors leave down after a reboot, where no run judges that.
 fn manual_starts(baseline: &Baseline) -> Option<String> {
     let world = baseline.world();
-    let stays_down = |node: &&u32| {
+    let stays_down = |node: &&NodeId| {
         reboot::policy(world, &baseline.layout, **node).is_none()
             && scale::machine(world, **node).supervisor.is_some_and(|it| it.restart != RestartPolicy::Always)
     };

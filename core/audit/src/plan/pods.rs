@@ -6,6 +6,7 @@ use crate::plan::Plan;
 use crate::pods::nodes_beside;
 use vitrine_collections::{OrdSet, OrderBy};
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_data::audit::{Failure as F, Target};
 use vitrine_data::numbers::{count, names};
 use vitrine_kubernetes::manifest::Update;
@@ -14,7 +15,8 @@ use vitrine_lab::layout::Layout;
 /// Returns a "Not tried" entry for the workloads whose pods Kubernetes may place on one machine, because no
 /// required anti-affinity keeps them apart.
 fn other_placements(world: &World, layout: &Layout) -> Option<String> {
-    let with_rules = |&node: &u32| Some((world.pod_of(node)?, &world.workload_of(node)?.0.template.avoids));
+    let with_rules =
+        |&node: &NodeId| Some((world.pod_of(node)?, &world.workload_of(node)?.0.template.avoids));
     let pods: Vec<_> = layout.nodes.iter().filter_map(with_rules).collect();
     let mut unconstrained = OrdSet::new();
     for (pod, own_rules) in &pods {
@@ -41,7 +43,7 @@ fn other_placements(world: &World, layout: &Layout) -> Option<String> {
 impl Plan {
     /// Adds the row of a container. Failures of power, network and volumes affect the whole pod, so only the
     /// pod's first container gets them.
-    pub fn add_container(&mut self, world: &World, layout: &Layout, target: Target, node: u32) {
+    pub fn add_container(&mut self, world: &World, layout: &Layout, target: Target, node: NodeId) {
         let pod = nodes_beside(world, node);
         let first = self.cases.len();
         let mut failures = vec![F::Kill, F::Pause];

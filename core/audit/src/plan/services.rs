@@ -10,12 +10,13 @@ use crate::plan::Plan;
 use crate::pods::nodes_behind;
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::show_name;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::manifest::Service;
 use vitrine_lab::layout::{Layout, Shard, config_of};
 
 /// Describes how clients can find a shard's master, in a clause. `None` if they cannot.
-fn way_to_master(world: &World, shard: &Shard, services: &[(&Service, Vec<u32>)]) -> Option<String> {
-    let find_service = |fits: &dyn Fn(&[u32]) -> bool| {
+fn way_to_master(world: &World, shard: &Shard, services: &[(&Service, Vec<NodeId>)]) -> Option<String> {
+    let find_service = |fits: &dyn Fn(&[NodeId]) -> bool| {
         services
             .iter()
             .filter(|(_, nodes)| fits(nodes))
@@ -34,8 +35,9 @@ fn way_to_master(world: &World, shard: &Shard, services: &[(&Service, Vec<u32>)]
         let name = format!("{}.{}", pod.name, workload.service);
         world.pod_endpoints(None, &name, 0).map(|_| name)
     };
-    let is_direct =
-        |nodes: &[u32]| nodes.contains(&shard.master) && !nodes.iter().any(|it| shard.replicas.contains(it));
+    let is_direct = |nodes: &[NodeId]| {
+        nodes.contains(&shard.master) && !nodes.iter().any(|it| shard.replicas.contains(it))
+    };
     find_service(&is_direct).cloned().or_else(pod_dns_name).map(|name| format!("connect to `{name}`"))
 }
 

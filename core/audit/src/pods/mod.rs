@@ -11,25 +11,26 @@ use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::LOG_PREFIX;
 use vitrine_core::sim::language::show_name;
 use vitrine_core::sim::model::{Gap, GapKind, Observation};
+use vitrine_data::NodeId;
 use vitrine_kubernetes::manifest::{Container, Service, Source, Workload};
 use vitrine_lab::layout::Layout;
 
 /// Returns the workload and the container of a node.
-pub fn container_of(world: &World, node: u32) -> Option<(&Workload, &Container)> {
+pub fn container_of(world: &World, node: NodeId) -> Option<(&Workload, &Container)> {
     let (workload, name) = world.workload_of(node)?;
     Some((workload, workload.template.containers.iter().find(|it| it.name == name)?))
 }
 
 /// Returns the nodes in a node's pod, servers first.
-pub fn nodes_beside(world: &World, node: u32) -> Vec<u32> {
+pub fn nodes_beside(world: &World, node: NodeId) -> Vec<u32> {
     let containers = world.pod_of(node).map(|pod| pod.containers).unwrap_or_default();
-    let mut nodes: Vec<u32> = containers.iter().filter_map(|it| it.node).collect();
+    let mut nodes: Vec<NodeId> = containers.iter().filter_map(|it| it.node).collect();
     nodes.order();
     if nodes.is_empty() { vec![node] } else { nodes }
 }
 
 /// Returns the folder of a server's data files, and the volume that holds it, if any.
-pub fn data_volume(world: &World, node: u32) -> Option<(String, Option<(&str, &Source)>)> {
+pub fn data_volume(world: &World, node: NodeId) -> Option<(String, Option<(&str, &Source)>)> {
     let (workload, container) = container_of(world, node)?;
     let mut lines =
         world.setup().nodes[node as usize].conf.lines().rev().filter_map(|it| split_args(it.as_bytes()));
@@ -42,7 +43,7 @@ pub fn data_volume(world: &World, node: u32) -> Option<(String, Option<(&str, &S
 }
 
 /// Returns a value without the name and the address of a node's pod, which differ between equivalent pods.
-pub fn without_identity(world: &World, node: u32, value: &str) -> String {
+pub fn without_identity(world: &World, node: NodeId, value: &str) -> String {
     match world.pod_of(node).filter(|_| value.contains(['.', '-'])) {
         Some(pod) => value.replace(pod.ip.as_deref().unwrap_or(&pod.name), "$ip").replace(&pod.name, "$pod"),
         None => value.to_owned(),
@@ -50,14 +51,14 @@ pub fn without_identity(world: &World, node: u32, value: &str) -> String {
 }
 
 /// Returns whether a replica can replace the master of a server's shard.
-pub fn can_fail_over(layout: &Layout, node: u32) -> bool {
+pub fn can_fail_over(layout: &Layout, node: NodeId) -> bool {
     let shard = layout.shard_of(node).map(|at| &layout.shards[at]);
     shard.is_some_and(|it| !it.replicas.is_empty() && (it.slot.is_some() || !it.sentinels.is_empty()))
 }
 
 /// Returns a condition for `expect` that Kubernetes has logged something about a node. Returns `None` if a long run, such
 /// as a rollout at a declared size, has pushed that line out of the log.
-pub fn event_proof(world: &World, node: u32, is_wanted: fn(&Observation) -> bool) -> Option<String> {
+pub fn event_proof(world: &World, node: NodeId, is_wanted: fn(&Observation) -> bool) -> Option<String> {
     let name = world.name_of_host(node);
     let mut observed = world.log_after(name, 0).filter_map(|line| world.observation(node, line));
     let text = observed.find(|observation| is_wanted(observation))?.key_phrase()?;
@@ -74,7 +75,7 @@ pub fn runtime_gaps(world: &World) -> Vec<Gap> {
 }
 
 /// Returns the nodes that a connection to a Service's name can reach.
-pub fn nodes_behind(world: &World, layout: &Layout, service: &Service) -> Vec<u32> {
+pub fn nodes_behind(world: &World, layout: &Layout, service: &Service) -> Vec<NodeId> {
     let mut ports: Vec<u16> = service.ports.iter().map(|it| it.port).collect();
     if service.is_headless {
         // Its name resolves to the pods, so all their ports are reachable.

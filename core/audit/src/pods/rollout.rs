@@ -6,12 +6,13 @@ use super::data_volume;
 use crate::cause::Cause;
 use crate::measurement::Symptom;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::manifest::fields::{amount, kind, name};
 use vitrine_kubernetes::manifest::{Kind, Source, Update};
 use vitrine_lab::layout::Layout;
 
 /// Returns whether a rollout starts a server's successor while the server still has the claim with its data.
-pub fn shares_claim(world: &World, node: u32) -> bool {
+pub fn shares_claim(world: &World, node: NodeId) -> bool {
     let Some((workload, _)) = world.workload_of(node) else { return false };
     workload.kind == Kind::Deployment
         && matches!(workload.update, Update::Rolling { .. })

@@ -8,6 +8,7 @@ use vitrine_core::sim::World;
 use vitrine_core::sim::model::ContainerEvent::{PreStopFailed, PreStopTimedOut, SigtermNotForwarded};
 use vitrine_core::sim::model::{Observation, PodChange};
 use vitrine_core::sim::process::LogLine;
+use vitrine_data::NodeId;
 use vitrine_lab::health::pods::is_in_service;
 
 /// What a master logs when a replica needs a full sync.
@@ -17,17 +18,17 @@ const PSYNC_REFUSED: &str = "Partial resynchronization not accepted";
 #[derive(Clone, Default)]
 pub struct Deletion {
     /// The pod's first node.
-    pub node: u32,
+    pub node: NodeId,
     pub at_us: u64,
     /// The servers that counted as ready at that time, but had not loaded or synced since their start.
-    pub unsynced: Vec<u32>,
+    pub unsynced: Vec<NodeId>,
     /// What the kubelet said about a preStop hook that failed.
     pub hook_failure: Option<String>,
     /// SIGTERM did not reach the server.
     pub ignored_sigterm: bool,
     /// The masters in the last sample before its process ended, and in the first one afterwards. `None` while
     /// it still runs.
-    pub masters: Option<[Vec<u32>; 2]>,
+    pub masters: Option<[Vec<NodeId>; 2]>,
 }
 
 #[derive(Clone, Default)]
@@ -43,18 +44,18 @@ pub struct Watch {
     /// When a pod was last deleted, scheduled or ready.
     pub progress_us: u64,
     /// The masters that restarted as replicas although no other server had been promoted.
-    pub demoted: Vec<u32>,
+    pub demoted: Vec<NodeId>,
     /// Each server that was told to be a master, and when.
-    pub promotions: Vec<(u32, u64)>,
+    pub promotions: Vec<(NodeId, u64)>,
     /// Each server that was told to replicate another, and when.
-    pub redirections: Vec<(u32, u64)>,
+    pub redirections: Vec<(NodeId, u64)>,
     /// Each master that refused a partial resync, and when.
-    pub refusals: Vec<(u32, u64)>,
+    pub refusals: Vec<(NodeId, u64)>,
     nodes: Vec<NodeState>,
     /// The masters in the previous sample.
-    masters: Vec<u32>,
+    masters: Vec<NodeId>,
     /// The masters in the last sample that had any.
-    last_masters: Vec<u32>,
+    last_masters: Vec<NodeId>,
 }
 
 pub fn is_deletion(observation: &Observation) -> bool {
@@ -67,7 +68,7 @@ pub fn is_ignored_sigterm(observation: &Observation) -> bool {
 
 impl Watch {
     /// Records the role change or pod event in a new line of a node's log.
-    pub fn read(&mut self, world: &World, node: u32, line: &LogLine) {
+    pub fn read(&mut self, world: &World, node: NodeId, line: &LogLine) {
         let at_us = line.at_us;
         let Some(observation) = world.observation(node, line) else {
             let events = match &line.text {
@@ -87,11 +88,11 @@ impl Watch {
         }
 
         if is_deletion(observation) {
-            let is_early = |&other: &u32| {
+            let is_early = |&other: &NodeId| {
                 let is_ready = || world.pod_of(other).is_some_and(|pod| is_in_service(&pod));
                 !self.nodes[other as usize].has_synced && !is_synced(world, other) && is_ready()
             };
-            let unsynced = (0..self.nodes.len() as u32).filter(is_early).collect();
+            let unsynced = (0..self.nodes.len() as NodeId).filter(is_early).collect();
             self.deletions.push(Deletion { node, at_us, unsynced, ..Deletion::default() });
         } else if let Some(deletion) =
             self.deletions.iter_mut().rfind(|it| it.node == node && it.masters.is_none())
@@ -106,8 +107,8 @@ impl Watch {
     /// Samples the state of every node, after their new log lines have been read.
     pub fn observe(&mut self, world: &World) {
         self.nodes.resize(world.setup().nodes.len(), NodeState::default());
-        let is_master = |&node: &u32| world.node_at(node).is_some_and(|server| !server.is_replica());
-        let masters: Vec<u32> = (0..self.nodes.len() as u32).filter(is_master).collect();
+        let is_master = |&node: &NodeId| world.node_at(node).is_some_and(|server| !server.is_replica());
+        let masters: Vec<NodeId> = (0..self.nodes.len() as NodeId).filter(is_master).collect();
 
         for (node, state) in (0..).zip(&mut self.nodes) {
             let starts = world.node_entry(node).map_or(0, |entry| entry.starts);
@@ -131,6 +132,6 @@ impl Watch {
 }
 
 /// Returns whether a server has its data: it is not loading, and is a master or a connected replica.
-fn is_synced(world: &World, node: u32) -> bool {
+fn is_synced(world: &World, node: NodeId) -> bool {
     world.node_at(node).is_some_and(|it| !it.loading() && (!it.is_replica() || it.replication().link_up()))
 }

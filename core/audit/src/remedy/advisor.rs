@@ -7,6 +7,7 @@
 use super::edit::{Edit, Remedy};
 use vitrine_core::config::{Config, VersionedConfig};
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_files::login::logins_of;
 use vitrine_lab::health::conf_error;
 use vitrine_lab::layout::{Layout, Shard, config_of, state_of};
@@ -19,7 +20,7 @@ pub struct Advisor<'a> {
 
 impl Advisor<'_> {
     /// Returns the running servers of a shard that match a predicate.
-    fn servers(&self, shard: &Shard, fits: impl Fn(&Config) -> bool) -> Vec<u32> {
+    fn servers(&self, shard: &Shard, fits: impl Fn(&Config) -> bool) -> Vec<NodeId> {
         shard.members().filter(|&node| config_of(self.world, node).is_some_and(&fits)).collect()
     }
 
@@ -114,7 +115,7 @@ impl Advisor<'_> {
         let wanted = |shard: &Shard| (shard.sentinels.len() + more).max(3);
         let quorum = self.each_shard("set the quorum to a majority of the Sentinels", |shard| {
             let quorum = wanted(shard) as i64 / 2 + 1;
-            let differs = |&node: &u32| {
+            let differs = |&node: &NodeId| {
                 self.world.sentinel_belief(node, Some(&shard.group)).is_some_and(|it| it.quorum != quorum)
             };
             sentinel_set(shard, differs, "quorum", &quorum.to_string())
@@ -185,7 +186,7 @@ impl Advisor<'_> {
     /// Sets each `cluster-node-timeout` and `down-after-milliseconds` for which `differs` holds to `ms`.
     fn change_timeouts(&self, step: &'static str, ms: i64, differs: impl Fn(i64) -> bool) -> Remedy {
         self.each_shard(step, |shard| {
-            let fits = |&node: &u32| {
+            let fits = |&node: &NodeId| {
                 self.world
                     .sentinel_belief(node, Some(&shard.group))
                     .is_some_and(|it| differs(it.down_after_ms))
@@ -210,14 +211,15 @@ impl Advisor<'_> {
     }
 
     pub fn remove_invalid_lines(&self) -> Remedy {
-        let edit =
-            |&node: &u32| Some(Edit::RemoveLine { node, number: conf_error(self.world, node)?.line?.number });
+        let edit = |&node: &NodeId| {
+            Some(Edit::RemoveLine { node, number: conf_error(self.world, node)?.line?.number })
+        };
         Remedy::new("correct or remove the invalid line", self.layout.nodes.iter().filter_map(edit))
     }
 
     /// Saves the running configuration of the servers whose file says something else.
     pub fn rewrite(&self) -> Remedy {
-        let differs = |&node: &u32| {
+        let differs = |&node: &NodeId| {
             let Ok(saved) = VersionedConfig::parse(&self.world.conf_with_version(node)) else {
                 return false;
             };
@@ -238,16 +240,16 @@ impl Advisor<'_> {
             return Remedy::default();
         }
         zones.extend((zones.len()..3).map(|at| format!("new-{}", at + 1)).collect::<Vec<_>>());
-        let masters: Vec<u32> = self.layout.shards.iter().map(|shard| shard.master).collect();
+        let masters: Vec<NodeId> = self.layout.shards.iter().map(|shard| shard.master).collect();
         let shards = self.layout.shards.iter().map(|shard| shard.members().collect());
         let mut zone_by_node: Vec<Option<&str>> =
-            (0..self.layout.ips.len() as u32).map(|node| self.world.zone_of(node)).collect();
+            (0..self.layout.ips.len() as NodeId).map(|node| self.world.zone_of(node)).collect();
 
         // In each group, a node stays unless its zone already has its share of the group.
         for group in [masters, self.world.sentinels().collect()].into_iter().chain(shards) {
             let share = group.len().div_ceil(zones.len());
             for (at, &node) in group.iter().enumerate() {
-                let count_in_zone = |zone: &str, nodes: &[u32]| {
+                let count_in_zone = |zone: &str, nodes: &[NodeId]| {
                     nodes.iter().filter(|&&it| zone_by_node[it as usize] == Some(zone)).count()
                 };
                 if zone_by_node[node as usize].is_some_and(|zone| count_in_zone(zone, &group[..at]) >= share)
@@ -269,12 +271,17 @@ impl Advisor<'_> {
 }
 
 /// Returns the edits that set a directive on these nodes.
-fn set_on(nodes: Vec<u32>, directive: &'static str, value: &str) -> Vec<Edit> {
+fn set_on(nodes: Vec<NodeId>, directive: &'static str, value: &str) -> Vec<Edit> {
     nodes.into_iter().map(|node| Edit::Set { node, directive, value: value.into() }).collect()
 }
 
 /// Returns the edits that set an option on those of a shard's Sentinels that match a predicate.
-fn sentinel_set(shard: &Shard, fits: impl Fn(&u32) -> bool, option: &'static str, value: &str) -> Vec<Edit> {
+fn sentinel_set(
+    shard: &Shard,
+    fits: impl Fn(&NodeId) -> bool,
+    option: &'static str,
+    value: &str,
+) -> Vec<Edit> {
     let nodes = shard.sentinels.iter().copied().filter(fits);
     nodes
         .map(|node| Edit::SentinelSet { node, group: shard.group.clone(), option, value: value.into() })

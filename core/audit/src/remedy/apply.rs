@@ -15,10 +15,10 @@ use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::{World, stored};
-use vitrine_data::SECOND_US;
 use vitrine_data::audit::{Diff, Fix};
 use vitrine_data::numbers::names;
 use vitrine_data::secrets::{Secret, secrets};
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_files::login::logins_of;
 use vitrine_files::redact::redacted_line;
 use vitrine_lab::layout::{is_loopback, is_sentinel};
@@ -65,14 +65,14 @@ fn unused_name(world: &World, stem: &str) -> String {
     (1..).map(|number| format!("{stem}{number}")).find(|name| !is_taken(name)).unwrap_or_default()
 }
 
-fn add_node(lab: &mut Lab, node: NewNode) -> Step<u32> {
+fn add_node(lab: &mut Lab, node: NewNode) -> Step<NodeId> {
     let name = node.name.clone();
     lab.act(Op::AddNode { node: Box::new(node), version: None })?;
     lab.world.node_index(&name).ok_or_else(|| "the node was not added".into())
 }
 
 /// Returns a new replica for a master. In a cluster, it still has to join.
-pub fn new_replica(world: &World, master: u32) -> Step<NewNode> {
+pub fn new_replica(world: &World, master: NodeId) -> Step<NewNode> {
     let entry = world.node_entry(master).ok_or("no master")?;
     let is_member = world.node_at(master).is_some_and(|server| server.cluster().is_some());
     let conf = (!is_member).then(|| format!("replicaof {} {}\n", entry.ip, entry.port));
@@ -80,7 +80,7 @@ pub fn new_replica(world: &World, master: u32) -> Step<NewNode> {
 }
 
 /// Starts a replica and joins it to its master. Returns the line for the diff.
-async fn add_replica(lab: &mut Lab, master: u32) -> Step<String> {
+async fn add_replica(lab: &mut Lab, master: NodeId) -> Step<String> {
     let entry = lab.world.node_entry(master).ok_or("no master")?;
     let id = lab.world.node_at(master).and_then(|server| Some(server.cluster()?.myself().name.to_string()));
     let new = new_replica(&lab.world, master)?;
@@ -96,7 +96,7 @@ async fn add_replica(lab: &mut Lab, master: u32) -> Step<String> {
 }
 
 /// Returns a new Sentinel for a master. It copies the Sentinel `like`, or else gets a new configuration.
-pub fn new_sentinel(world: &World, master: u32, like: Option<u32>) -> Step<NewNode> {
+pub fn new_sentinel(world: &World, master: NodeId, like: Option<NodeId>) -> Step<NewNode> {
     let entry = world.node_entry(master).ok_or("no master")?;
     let mut node = NewNode {
         name: unused_name(world, "sentinel"),
@@ -122,7 +122,7 @@ pub fn new_sentinel(world: &World, master: u32, like: Option<u32>) -> Step<NewNo
 }
 
 /// Starts a Sentinel. Returns the line for the diff.
-fn add_sentinel(lab: &mut Lab, master: u32, like: Option<u32>) -> Step<String> {
+fn add_sentinel(lab: &mut Lab, master: NodeId, like: Option<NodeId>) -> Step<String> {
     let node = new_sentinel(&lab.world, master, like)?;
     let settings = if like.is_none() { ", quorum 2, down-after-milliseconds 5000" } else { "" };
     let text = format!("{}: Sentinel of {}{settings}", node.name, lab.name(master));
@@ -130,7 +130,7 @@ fn add_sentinel(lab: &mut Lab, master: u32, like: Option<u32>) -> Step<String> {
 }
 
 /// Sets a directive at runtime and in redis.conf.
-async fn set(lab: &mut Lab, node: u32, directive: &str, value: &str) -> Step<Lines> {
+async fn set(lab: &mut Lab, node: NodeId, directive: &str, value: &str) -> Step<Lines> {
     let before = lab.world.conf_on_disk(node);
     lab.send(node, format!("CONFIG SET {directive} {}", word(value))).await?;
 
@@ -152,7 +152,7 @@ async fn set(lab: &mut Lab, node: u32, directive: &str, value: &str) -> Step<Lin
 }
 
 /// Returns a node's configuration with IP addresses in place of host names.
-pub fn conf_with_addresses(world: &World, node: u32) -> String {
+pub fn conf_with_addresses(world: &World, node: NodeId) -> String {
     let line = |line: &str| with_address(world, line).unwrap_or_else(|| line.to_owned()) + "\n";
     world.conf_on_disk(node).lines().map(line).collect()
 }
@@ -163,7 +163,7 @@ pub fn without_line(conf: &str, number: u32) -> String {
 }
 
 /// Restarts a node with IP addresses in place of the host names in its configuration.
-async fn use_addresses(lab: &mut Lab, node: u32) -> Step<Lines> {
+async fn use_addresses(lab: &mut Lab, node: NodeId) -> Step<Lines> {
     let world = &lab.world;
     let mut removed = lines_with_names(world, node);
     removed.retain(|line| !line.contains(" known-"));
@@ -175,7 +175,7 @@ async fn use_addresses(lab: &mut Lab, node: u32) -> Step<Lines> {
 }
 
 /// Applies an edit. Returns the node whose file it changes, or `None` for the layout, and the changed lines.
-async fn apply_edit(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
+async fn apply_edit(lab: &mut Lab, edit: Edit) -> Step<(Option<NodeId>, Lines)> {
     let (node, lines) = edit_node(lab, edit).await?;
     // A container restores its original settings at every start. The user would change that source too, so
     // mark the file as taking precedence.
@@ -188,7 +188,7 @@ async fn apply_edit(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
 }
 
 /// Performs one edit on the running nodes, and returns the same as `apply_edit`.
-async fn edit_node(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
+async fn edit_node(lab: &mut Lab, edit: Edit) -> Step<(Option<NodeId>, Lines)> {
     Ok(match edit {
         Edit::Set { node, directive, value } => (Some(node), set(lab, node, directive, &value).await?),
         Edit::SentinelSet { node, group, option, value } => {
@@ -280,7 +280,7 @@ fn unmeasured_cost(edit: &Edit) -> Option<String> {
 }
 
 /// Returns whether a node comes from a service in the user's Compose files.
-fn is_service(lab: &Lab, node: u32, sources: Option<&Sources>) -> bool {
+fn is_service(lab: &Lab, node: NodeId, sources: Option<&Sources>) -> bool {
     sources.and_then(|it| it.origin(&lab.name(node))).is_some_and(|it| it.service.is_some())
 }
 
@@ -325,7 +325,7 @@ pub async fn apply(lab: &mut Lab, remedy: Remedy, sources: Option<&Sources>) -> 
     }
 
     // Otherwise, edit the running nodes, and collect the changed lines of each.
-    let mut changes: Vec<(Option<u32>, Lines)> = Vec::new();
+    let mut changes: Vec<(Option<NodeId>, Lines)> = Vec::new();
     let mut diffs = Vec::new();
     for edit in remedy.edits {
         if let Edit::Compose { node, change } = edit {

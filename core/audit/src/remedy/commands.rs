@@ -7,11 +7,12 @@ use crate::directives::{conf_line, word};
 use vitrine_core::sim::language::{Command, Whom, quote};
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::{World, marks};
+use vitrine_data::NodeId;
 
 /// Returns the scenario lines that perform an edit. Returns `None` if it needs a change to a manifest or a
 /// Compose file.
 fn commands(world: &World, edit: &Edit) -> Option<Vec<String>> {
-    let name = |node: u32| world.name_of_host(node).to_owned();
+    let name = |node: NodeId| world.name_of_host(node).to_owned();
     let say = |node: String, line: String| Command::Say { whom: Whom::Node(node), line }.to_string();
     let act = |op: Op| vec![op.to_string()];
     Some(match *edit {

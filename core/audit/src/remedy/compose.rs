@@ -12,8 +12,8 @@ use crate::lab::Lab;
 use vitrine_core::sim::World;
 use vitrine_core::sim::machine::Machine;
 use vitrine_core::sim::model::{Mount, MountSource};
-use vitrine_data::SECOND_US;
 use vitrine_data::audit::Diff;
+use vitrine_data::{NodeId, SECOND_US, node_ids};
 use vitrine_kubernetes::path::is_within;
 
 /// Returns whether a bind mount may belong to another program: its host path is not generic, and neither path
@@ -26,12 +26,12 @@ fn may_be_foreign(path: &str, target: &str) -> bool {
 
 /// Returns the mount that seems meant for a node's data, whatever its target. Returns `None` unless exactly
 /// one qualifies.
-pub fn misplaced_mount(world: &World, node: u32) -> Option<&Mount> {
+pub fn misplaced_mount(world: &World, node: NodeId) -> Option<&Mount> {
     /// Parts of paths that suggest another use.
     const OTHER_USES: [&str; 12] =
         [".", "etc", "conf", "log", "run", "tmp", "cert", "tls", "ssl", "script", "module", "backup"];
     let container = &world.spec(node).container;
-    let all_mounts = (0..world.setup().nodes.len() as u32).flat_map(|it| &world.spec(it).container.mounts);
+    let all_mounts = node_ids(world).flat_map(|it| &world.spec(it).container.mounts);
     let mut fitting = container.mounts.iter().filter(|mount| {
         let may_hold_data = match &mount.source {
             MountSource::Host(path) => {
@@ -54,8 +54,8 @@ pub fn misplaced_mount(world: &World, node: u32) -> Option<&Mount> {
 
 /// Returns the candidates for a cause, smallest first.
 pub fn candidates(advisor: &Advisor, cause: Cause) -> Vec<Remedy> {
-    let container = |node: u32| &advisor.world.spec(node).container;
-    let remedy_for = |step, change, fits: &dyn Fn(u32) -> bool| {
+    let container = |node: NodeId| &advisor.world.spec(node).container;
+    let remedy_for = |step, change, fits: &dyn Fn(NodeId) -> bool| {
         let servers = advisor.layout.shards.iter().flat_map(|shard| shard.members());
         Remedy::new(step, servers.filter(|&node| fits(node)).map(|node| Edit::Compose { node, change }))
     };
@@ -68,15 +68,15 @@ pub fn candidates(advisor: &Advisor, cause: Cause) -> Vec<Remedy> {
     }
 
     // Docker mounts nothing at the root.
-    let lacks_volume = |node: u32| {
+    let lacks_volume = |node: NodeId| {
         let folder = container(node).data_dir.as_deref().filter(|&folder| folder != "/");
         folder.is_some_and(|folder| {
             Mount::find(&container(node).mounts, folder).is_none_or(|it| !is_persistent(it.0))
         })
     };
-    let is_misplaced = |node: u32| lacks_volume(node) && misplaced_mount(advisor.world, node).is_some();
+    let is_misplaced = |node: NodeId| lacks_volume(node) && misplaced_mount(advisor.world, node).is_some();
 
-    let volume = |fits: &dyn Fn(u32) -> bool| {
+    let volume = |fits: &dyn Fn(NodeId) -> bool| {
         remedy_for("mount a named volume at the data folder", Change::Volume, fits)
     };
     let moved = remedy_for("change the mount's path to the data folder", Change::MountPath, &is_misplaced);
@@ -92,7 +92,7 @@ pub fn candidates(advisor: &Advisor, cause: Cause) -> Vec<Remedy> {
 }
 
 /// Changes a node's container, and returns the lines for its service.
-pub fn apply(lab: &mut Lab, node: u32, change: Change) -> Diff {
+pub fn apply(lab: &mut Lab, node: NodeId, change: Change) -> Diff {
     let name = lab.name(node);
     let mut container = lab.container(node).clone();
     let mut diff = Diff { file: format!("Compose service of {name}"), ..Diff::default() };

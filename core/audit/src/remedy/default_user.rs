@@ -6,6 +6,7 @@ use super::edit::{Edit, Remedy};
 use super::text::lines;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Op;
+use vitrine_data::NodeId;
 use vitrine_lab::layout::config_of;
 
 /// The same change for the running server.
@@ -14,7 +15,7 @@ const ALL: &str = " ~* &* +@all";
 
 impl Advisor<'_> {
     pub fn permit_replay(&self) -> Remedy {
-        let fits = |&node: &u32| {
+        let fits = |&node: &NodeId| {
             let users = self.world.users(self.world.name_of_host(node)).unwrap_or_default();
             self.world.node_at(node).is_some_and(|server| server.replay_user().is_some())
                 && users.iter().any(|user| user.name == "default" && !user.is_on)
@@ -49,7 +50,7 @@ pub fn with_permissions(file: &str, line: &str) -> Option<Vec<String>> {
 }
 
 /// Returns the file with a node's users before and after the change, and the operation that writes it.
-pub fn change(world: &World, node: u32) -> Option<(String, String, Op)> {
+pub fn change(world: &World, node: NodeId) -> Option<(String, String, Op)> {
     let name = world.name_of_host(node).to_owned();
     let path = config_of(world, node)?.aclfile.clone();
     let before = if path.is_empty() {

@@ -5,35 +5,36 @@
 
 use super::{compose_change, manifest_change};
 use vitrine_core::sim::machine::MachineChange;
+use vitrine_data::NodeId;
 use vitrine_data::numbers::names;
 
 /// One change to a running setup.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Edit {
     /// Sets a directive at runtime and in redis.conf.
-    Set { node: u32, directive: &'static str, value: String },
+    Set { node: NodeId, directive: &'static str, value: String },
     /// `SENTINEL SET`, which also saves the option.
-    SentinelSet { node: u32, group: String, option: &'static str, value: String },
+    SentinelSet { node: NodeId, group: String, option: &'static str, value: String },
     /// Saves the running configuration with `CONFIG REWRITE`.
-    Rewrite { node: u32 },
+    Rewrite { node: NodeId },
     /// Gives the disabled default user all permissions.
-    PermitReplay { node: u32 },
+    PermitReplay { node: NodeId },
     /// Removes a line of the configuration file, counted from 1.
-    RemoveLine { node: u32, number: u32 },
+    RemoveLine { node: NodeId, number: u32 },
     /// Moves a node to another zone.
-    Move { node: u32, zone: String },
+    Move { node: NodeId, zone: String },
     /// Changes a node's host or supervisor.
-    Machine { node: u32, change: MachineChange },
+    Machine { node: NodeId, change: MachineChange },
     /// Replaces the host names in a node's configuration, and restarts it.
-    UseAddresses { node: u32 },
+    UseAddresses { node: NodeId },
     /// Starts a new replica of a master.
-    AddReplica { master: u32 },
+    AddReplica { master: NodeId },
     /// Adds a Sentinel like an existing one, or else with a new configuration.
-    AddSentinel { master: u32, like: Option<u32> },
+    AddSentinel { master: NodeId, like: Option<NodeId> },
     /// Changes a node's Compose service.
-    Compose { node: u32, change: compose_change::Change },
+    Compose { node: NodeId, change: compose_change::Change },
     /// A change that only a manifest has, for the workloads of these nodes.
-    Manifest(manifest_change::Change, Vec<u32>),
+    Manifest(manifest_change::Change, Vec<NodeId>),
 }
 
 /// A candidate fix.

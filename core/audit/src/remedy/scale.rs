@@ -12,7 +12,7 @@ use vitrine_collections::OrdSet;
 use vitrine_core::sim::machine::{
     BYTES_MAX, Host, Machine, MachineChange, MachinePart, Overcommit, RestartPolicy,
 };
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::scale;
 
 /// How many seconds of writes a backlog should hold.
@@ -47,7 +47,7 @@ fn host_change(new: Host, old: Host) -> Option<MachineChange> {
 impl Advisor<'_> {
     /// Changes the machine of each server.
     fn machines(&self, step: &'static str, change: impl Fn(&mut Machine)) -> Remedy {
-        let edit = |node: u32| {
+        let edit = |node: NodeId| {
             let mut machine = scale::machine(self.world, node);
             change(&mut machine);
             let old = scale::machine(self.world, node);
@@ -165,7 +165,7 @@ impl Advisor<'_> {
 
     /// Makes Docker start each container when its host boots.
     fn start_at_boot(&self) -> Remedy {
-        let edit = |&node: &u32| {
+        let edit = |&node: &NodeId| {
             reboot::policy(self.world, self.layout, node).filter(|&it| it != RestartPolicy::Always)?;
             let mut machine = scale::machine(self.world, node);
             let supervisor = machine.supervisor.as_mut()?;
@@ -178,7 +178,7 @@ impl Advisor<'_> {
 
     fn use_addresses(&self) -> Remedy {
         let nodes = self.layout.shards.iter().flat_map(|shard| names::users(self.world, shard));
-        let nodes: OrdSet<u32> = nodes.collect();
+        let nodes: OrdSet<NodeId> = nodes.collect();
         Remedy::new(
             "use IP addresses instead of host names",
             nodes.into_iter().map(|node| Edit::UseAddresses { node }),

@@ -23,6 +23,9 @@ pub const TEXT_LEN_MAX: usize = 256 << 10;
 /// A wait of at least this many microseconds is a finding.
 pub const LONG_WAIT_US: u64 = SECOND_US;
 
+/// A line of a runbook, from 1. Line 0 stands for whatever happens outside its lines.
+pub type LineNumber = u32;
+
 /// The result of a check. Its `Display` is the report as plain text.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -17,6 +17,7 @@ use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::setup::shard_name;
 use vitrine_core::sim::{World, stored};
 use vitrine_core::version::Version;
+use vitrine_data::node_ids;
 
 /// An import that reads its files in steps, and then yields a list of operations.
 pub struct Change {
@@ -112,8 +113,7 @@ impl Change {
             index.ok_or_else(|| refusal(format!("{node} is not a Redis server. Choose another node.")))?;
         let master =
             world.master_followed_by(index).filter(|&master| !world.is_removed(master)).unwrap_or(index);
-        let replicas = (0..world.deployment().nodes.len() as u32)
-            .filter(|&other| world.master_followed_by(other) == Some(master));
+        let replicas = node_ids(world).filter(|&other| world.master_followed_by(other) == Some(master));
         let shard: Vec<String> =
             [master].into_iter().chain(replicas).map(|node| world.name_of_host(node).to_owned()).collect();
 

@@ -8,12 +8,13 @@ use crate::gaps::ACCEPT;
 use crate::release::Release;
 use vitrine_core::sim::model::{Gap, GapKind};
 use vitrine_core::sim::{World, stored};
+use vitrine_data::NodeId;
 use vitrine_data::numbers::names;
 
 /// Records a world's gaps in the first server's configuration. Returns a remark for each omission.
 pub fn record(world: &World, servers: &mut [Server]) -> Vec<String> {
     // Lists the names of the nodes that match, or returns `None` if none does.
-    let named = |fits: &dyn Fn(u32) -> bool| {
+    let named = |fits: &dyn Fn(NodeId) -> bool| {
         let nodes = world.present_nodes();
         let own = nodes.iter().filter(|it| fits(it.0)).map(|it| world.name_of_host(it.0));
         Some(own.collect::<Vec<_>>()).filter(|all| !all.is_empty()).map(|all| names(&all))
@@ -48,7 +49,7 @@ pub fn record(world: &World, servers: &mut [Server]) -> Vec<String> {
     }
 
     // A configuration that was replaced during the run lacks the real release, which the setup still has.
-    let release = |node: u32| {
+    let release = |node: NodeId| {
         let named = Release::named(world.spec(node).release.as_ref()?)?;
         (!named.is_simulated() && Some(named.version()) == world.version_of(world.name_of_host(node)))
             .then_some(named)
@@ -64,7 +65,7 @@ pub fn record(world: &World, servers: &mut [Server]) -> Vec<String> {
         )
     }));
 
-    let machine = |node: u32| world.machine_of(world.name_of_host(node)).unwrap_or_default();
+    let machine = |node: NodeId| world.machine_of(world.name_of_host(node)).unwrap_or_default();
     remarks.extend(named(&|node| machine(node).size.is_some()).map(|nodes| {
         format!("The declared size of {nodes} is only a comment in redis.conf. The files have the real keys.")
     }));

@@ -6,6 +6,7 @@ use super::redis_conf::{Changes, changed};
 use vitrine_core::config::Config;
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::sim::{World, stored};
+use vitrine_data::NodeId;
 
 /// An exported sentinel.conf.
 pub struct SentinelConf {
@@ -22,7 +23,7 @@ pub fn of(world: &World, place: &Place, index: usize, first: Vec<String>) -> Sen
     let name = &world.setup().nodes[index].name;
     let read =
         |path: &str| String::from_utf8_lossy(&world.read_file(name, path).unwrap_or_default()).into_owned();
-    let mut text = stored::without_program(&world.stored_conf(index as u32)).to_owned();
+    let mut text = stored::without_program(&world.stored_conf(index as NodeId)).to_owned();
     let config = Config::parse_sentinel(&text).unwrap_or_default();
     // Inline the ACL file, so that the loop below can replace its default user too.
     if !config.aclfile.is_empty() {
@@ -89,7 +90,7 @@ fn moved(world: &World, place: &Place, index: usize, words: &[String]) -> Option
     let port = words[4].parse().ok()?;
     let is_own =
         words[3] == "localhost" || words[3].parse().is_ok_and(|ip: std::net::IpAddr| ip.is_loopback());
-    let own = || world.node_at_place(&(world.node_entry(index as u32)?.ip, port)).filter(|_| is_own);
+    let own = || world.node_at_place(&(world.node_entry(index as NodeId)?.ip, port)).filter(|_| is_own);
     let node = world.node_at_place(&(words[3].clone(), port)).or_else(own)?;
     let word = |word: &String| {
         let is_plain = word.bytes().all(|b| b.is_ascii_graphic() && !b"\"'".contains(&b));

@@ -19,6 +19,7 @@ use vitrine_core::sim::handover::Handover;
 use vitrine_core::sim::{Life, ProgramKind};
 use vitrine_core::sim::{World, stored};
 use vitrine_core::version::Version;
+use vitrine_data::NodeId;
 
 /// Redis's default file names.
 const DUMP: &str = "dump.rdb";
@@ -99,7 +100,9 @@ impl Server {
     /// Marks the masters that the Sentinels have chosen, and warns of other servers that start as masters.
     fn ask_sentinels(servers: &mut [Server], world: &World) {
         for index in 0..servers.len() {
-            let Some(named) = world.named_master(index as u32).map(|named| named as usize) else { continue };
+            let Some(named) = world.named_master(index as NodeId).map(|named| named as usize) else {
+                continue;
+            };
             let master = servers[named].folder.clone();
             let server = &mut servers[index];
             server.is_named_master = named == index;
@@ -182,7 +185,7 @@ impl Server {
     /// Exports a node that cannot start from its files. The real server gets the same files and fails too. If
     /// it started empty instead, its replicas would lose their data.
     fn of_files(world: &World, place: &Place, index: usize, folder: String, name: &str, why: &str) -> Server {
-        let text = world.stored_conf(index as u32);
+        let text = world.stored_conf(index as NodeId);
         let mut leading_lines = first_lines(place, index);
         let mut without: &[&str] = &[];
         if let Some(password) = &place.password {
@@ -207,7 +210,7 @@ impl Server {
         let config = Config::parse(&text).unwrap_or_default();
         let password = config.requirepass.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         Server {
-            version: world.version_of(world.name_of_host(index as u32)).unwrap_or_default(),
+            version: world.version_of(world.name_of_host(index as NodeId)).unwrap_or_default(),
             port: place.port(index),
             password: place.password.clone().or(password).unwrap_or_default(),
             slots_assigned: config.cluster_enabled.then_some(0),
@@ -235,7 +238,7 @@ impl Server {
             conf.remarks.push(format!("does not start in the simulation: {why}"));
         }
         Server {
-            version: world.version_of(world.name_of_host(index as u32)).unwrap_or_default(),
+            version: world.version_of(world.name_of_host(index as NodeId)).unwrap_or_default(),
             port: place.port(index),
             password: conf.password,
             slots_assigned: None,

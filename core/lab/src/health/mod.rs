@@ -17,8 +17,8 @@ use vitrine_core::sim::language::show_name;
 use vitrine_core::sim::process::LogLine;
 use vitrine_core::sim::{Life, World};
 use vitrine_core::store::slot::SLOTS;
-use vitrine_data::SECOND_US;
 use vitrine_data::secrets::redacted;
+use vitrine_data::{NodeId, SECOND_US};
 
 /// A replica that is further behind than this many bytes is not in sync.
 const LAG_BYTES_MAX: i64 = 1024;
@@ -75,9 +75,9 @@ pub enum Kind {
 #[derive(Clone, Debug)]
 pub struct Problem {
     pub kind: Kind,
-    pub node: u32,
+    pub node: NodeId,
     /// The node that is out of service: `node`, or the server that rejects it.
-    pub about: u32,
+    pub about: NodeId,
     /// A clause that describes it.
     pub text: String,
     /// A condition for a scenario's `expect` line that demonstrates the problem, such as `link A2 down`.
@@ -85,7 +85,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    fn new(node: u32, kind: Kind, text: String, proof: String) -> Problem {
+    fn new(node: NodeId, kind: Kind, text: String, proof: String) -> Problem {
         Problem { kind, node, about: node, text, proof }
     }
 
@@ -135,19 +135,19 @@ pub fn is_about_auth(text: &str) -> bool {
 }
 
 /// Returns why Redis rejects the configuration file of a node.
-pub fn conf_error(world: &World, node: u32) -> Option<ConfigError> {
+pub fn conf_error(world: &World, node: NodeId) -> Option<ConfigError> {
     let parse = if is_sentinel(world, node) { Config::parse_sentinel } else { Config::parse };
     parse(&world.conf_with_version(node)).err()
 }
 
 /// Returns the recent warnings of a node, newest first.
-fn recent_warnings(world: &World, node: u32) -> Vec<&LogLine> {
+fn recent_warnings(world: &World, node: NodeId) -> Vec<&LogLine> {
     let lines: Vec<_> = world.log_after(world.name_of_host(node), 0).collect();
     lines.into_iter().rev().take(12).filter(|line| line.level == LogLevel::Warning).collect()
 }
 
 /// Returns the log line in which a replica reports that its master has just rejected its login.
-fn rejection(world: &World, replica: u32) -> Option<&str> {
+fn rejection(world: &World, replica: NodeId) -> Option<&str> {
     let server = world.node_at(replica)?;
     if !server.is_replica() || server.replication().link_up() || world.awaits_snapshot(replica) {
         return None;
@@ -159,7 +159,7 @@ fn rejection(world: &World, replica: u32) -> Option<&str> {
 }
 
 /// If a replica has just failed twice to load its master's snapshot, returns a clause that says so.
-pub fn load_failure(world: &World, replica: u32) -> Option<String> {
+pub fn load_failure(world: &World, replica: NodeId) -> Option<String> {
     world.node_at(replica).filter(|server| server.is_replica() && !server.replication().link_up())?;
     let name = world.name_of_host(replica);
     let is_recent =
@@ -172,13 +172,13 @@ pub fn load_failure(world: &World, replica: u32) -> Option<String> {
 }
 
 /// Returns whether a replica's master has just replied that it has no `SYNC`, the fallback for `PSYNC`.
-fn lacks_sync_command(world: &World, replica: u32) -> bool {
+fn lacks_sync_command(world: &World, replica: NodeId) -> bool {
     let mut lines = world.log_after(world.name_of_host(replica), 0);
     lines.any(|it| it.at_us + 2 * SECOND_US > world.now_us() && it.text.contains("unknown command 'SYNC'"))
 }
 
 /// Returns whether a replica is in a loop of failed syncs.
-pub fn is_looping(world: &World, replica: u32) -> bool {
+pub fn is_looping(world: &World, replica: NodeId) -> bool {
     let is_down = world.node_at(replica).is_some_and(|it| it.is_replica() && !it.replication().link_up());
     let recent = || {
         world.log_after(world.name_of_host(replica), 0).filter(|line| line.at_us + SECOND_US > world.now_us())
@@ -187,11 +187,11 @@ pub fn is_looping(world: &World, replica: u32) -> bool {
 }
 
 /// Returns the most basic problem of each node. `masters` has the node that serves each shard.
-fn problems(world: &World, layout: &Layout, masters: &[u32]) -> Vec<Problem> {
+fn problems(world: &World, layout: &Layout, masters: &[NodeId]) -> Vec<Problem> {
     debug_assert_eq!(masters.len(), layout.shards.len());
     // With a declared write rate, a second's worth of writes is replicated at once, so allow more lag.
     let lag_max = LAG_BYTES_MAX + 3 * layout.scale.write_bytes_per_s as i64;
-    let first_problem = |&node: &u32| {
+    let first_problem = |&node: &NodeId| {
         let shard_index = layout.shard_of(node);
         let node_problem =
             of_node(world, node, lag_max).find(|it| shard_index.is_some() || it.aspect() != Aspect::Cluster);
@@ -202,7 +202,7 @@ fn problems(world: &World, layout: &Layout, masters: &[u32]) -> Vec<Problem> {
 }
 
 /// Returns a node's problems in any role, the most basic first. A replica may be `lag_max` bytes behind.
-pub fn of_node(world: &World, node: u32, lag_max: i64) -> impl Iterator<Item = Problem> {
+pub fn of_node(world: &World, node: NodeId, lag_max: i64) -> impl Iterator<Item = Problem> {
     let monitored = world.sentinel_view(node).into_iter().flat_map(|view| view.masters);
     let process = world.trouble_of(node).map(|trouble| process_problem(world, node, trouble));
     (process.into_iter())
@@ -211,7 +211,7 @@ pub fn of_node(world: &World, node: u32, lag_max: i64) -> impl Iterator<Item = P
         .chain(std::iter::once_with(move || link_problem(world, node, lag_max)).flatten())
 }
 
-fn process_problem(world: &World, node: u32, trouble: String) -> Problem {
+fn process_problem(world: &World, node: NodeId, trouble: String) -> Problem {
     let life = world.node_entry(node).map_or(Life::Killed, |entry| entry.process);
     let (state, kind) = match life {
         Life::Refused { .. } => ("refused", Kind::RefusedToStart),
@@ -237,7 +237,7 @@ fn process_problem(world: &World, node: u32, trouble: String) -> Problem {
     Problem::new(node, kind, text, proof)
 }
 
-fn server_problems(world: &World, node: u32) -> Vec<Problem> {
+fn server_problems(world: &World, node: NodeId) -> Vec<Problem> {
     let Some(server) = world.node_at(node) else { return Vec::new() };
     let name = world.name_of_host(node);
     let shown = show_name(name);
@@ -264,13 +264,13 @@ fn server_problems(world: &World, node: u32) -> Vec<Problem> {
 }
 
 /// Returns the slots that a server is importing or migrating, once it has loaded its data.
-pub fn open_slots(world: &World, node: u32) -> impl Iterator<Item = u16> {
+pub fn open_slots(world: &World, node: NodeId) -> impl Iterator<Item = u16> {
     let cluster = world.node_at(node).filter(|server| !server.loading()).and_then(|server| server.cluster());
     cluster.into_iter().flat_map(|cluster| cluster.importing().chain(cluster.migrating().map(|it| it.0)))
 }
 
 /// Reports a node that acts as a master beside the shard's real `master`.
-fn role_problem(world: &World, node: u32, shard: &Shard, master: u32) -> Option<Problem> {
+fn role_problem(world: &World, node: NodeId, shard: &Shard, master: NodeId) -> Option<Problem> {
     world.node_at(node).filter(|server| master != node && !server.is_replica())?;
     let name = world.name_of_host(node);
     // If the shard's last master has stepped down, this node has replaced it.
@@ -287,7 +287,7 @@ fn role_problem(world: &World, node: u32, shard: &Shard, master: u32) -> Option<
 }
 
 /// Returns why a server has not executed a Sentinel's last `REPLICAOF`.
-fn rejected_replicaof(world: &World, shard: &Shard, node: u32) -> Option<String> {
+fn rejected_replicaof(world: &World, shard: &Shard, node: NodeId) -> Option<String> {
     shard.sentinels.iter().find_map(|&sentinel| {
         let view = world.sentinel_belief(sentinel, Some(&shard.group))?;
         let replica = view.replicas.iter().find(|it| node_at(world, sentinel, &it.address) == Some(node))?;
@@ -298,7 +298,7 @@ fn rejected_replicaof(world: &World, shard: &Shard, node: u32) -> Option<String>
 }
 
 /// Reports a replica that is disconnected or more than `lag_max` bytes behind, with the cause if known.
-fn link_problem(world: &World, node: u32, lag_max: i64) -> Option<Problem> {
+fn link_problem(world: &World, node: NodeId, lag_max: i64) -> Option<Problem> {
     let status = world.node_at(node).filter(|it| it.is_replica())?.status();
     let name = world.name_of_host(node);
     let link = status.master.as_ref()?;
@@ -351,7 +351,7 @@ fn link_problem(world: &World, node: u32, lag_max: i64) -> Option<Problem> {
 
 /// Reports a Sentinel's first problem with one master: a rejected connection, a failover in progress, a
 /// silent or wrong master, or an unreachable peer.
-fn sentinel_problem(world: &World, sentinel: u32, view: &MasterView) -> Option<Problem> {
+fn sentinel_problem(world: &World, sentinel: NodeId, view: &MasterView) -> Option<Problem> {
     let name = world.name_of_host(sentinel);
     let master = world.name_at_place(&view.address);
     let state = if view.is_objectively_down {

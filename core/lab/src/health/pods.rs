@@ -9,13 +9,14 @@ use crate::layout::Layout;
 use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::{Kind, PodStatus};
 use vitrine_core::sim::language::show_name;
+use vitrine_data::NodeId;
 
 pub fn is_in_service(pod: &PodStatus) -> bool {
     pod.is_ready && !pod.is_terminating
 }
 
 /// Returns a sentence on why a node's pod is not ready, and its proof. Returns `None` if it is in service.
-pub fn unready(world: &World, node: u32) -> Option<(String, String)> {
+pub fn unready(world: &World, node: NodeId) -> Option<(String, String)> {
     let name = world.name_of_host(node);
     let (workload, _) = world.workload_of(node)?;
     let Some(pod) = world.pod_of(node) else {
@@ -38,7 +39,7 @@ pub fn unready(world: &World, node: u32) -> Option<(String, String)> {
 }
 
 /// Returns the problems of all nodes and of their pods. `masters` has the node that serves each shard.
-pub fn problems(world: &World, layout: &Layout, masters: &[u32]) -> Vec<Problem> {
+pub fn problems(world: &World, layout: &Layout, masters: &[NodeId]) -> Vec<Problem> {
     let mut all = super::problems(world, layout, masters);
     for &node in layout.nodes.iter().filter(|&&node| world.is_pod(node)) {
         let server_problem = all.iter().find(|problem| problem.node == node).map(Problem::aspect);
@@ -58,7 +59,7 @@ pub fn problems(world: &World, layout: &Layout, masters: &[u32]) -> Vec<Problem>
 }
 
 /// Reports the former Sentinels that a Sentinel still counts. They look healthy until `down-after-milliseconds`.
-pub fn former_sentinels(world: &World, node: u32) -> Option<Problem> {
+pub fn former_sentinels(world: &World, node: NodeId) -> Option<Problem> {
     let name = world.name_of_host(node);
     let running = world.sentinels().count();
     let view = world.sentinel_view(node)?.masters.into_iter().find(|it| it.sentinels.len() >= running)?;

@@ -9,6 +9,7 @@ use crate::moves::Operator;
 use crate::run::Run;
 use vitrine_core::sim::language::{Command, Condition, Whom, parse_line, quote, show_name};
 use vitrine_core::store::glob::matches;
+use vitrine_data::NodeId;
 use vitrine_files::login::logins_of;
 use vitrine_protocol::TermKind;
 
@@ -48,7 +49,7 @@ pub fn in_logs(run: &Run, story: &Story) -> Vec<(String, String)> {
                 it.at_us >= from_us && matches(pattern.as_bytes(), it.text.trim().as_bytes(), false)
             })
         })?;
-        let name = run.world.name_of_host(node as u32);
+        let name = run.world.name_of_host(node as NodeId);
         Some((
             name.to_owned(),
             format!("expect log {} {}   # {meaning}", show_name(name), quote(pattern.as_bytes())),

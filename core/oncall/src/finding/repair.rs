@@ -17,6 +17,7 @@ use vitrine_audit::retest::{Remedy, remedies};
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::{Command, Whom, parse_line};
+use vitrine_data::NodeId;
 use vitrine_data::audit::Options;
 use vitrine_files::login::logins_of;
 use vitrine_lab::health::Survey;
@@ -72,7 +73,7 @@ pub struct Repair {
 }
 
 /// Returns the scenario line that sends a Redis command to a node, such as `A1> PING`.
-pub fn say(world: &World, node: u32, line: String) -> String {
+pub fn say(world: &World, node: NodeId, line: String) -> String {
     let name = world.name_of_host(node);
     let typed = format!("{name}> {line}");
     let command = Command::Say { whom: Whom::Node(name.to_owned()), line };
@@ -87,7 +88,7 @@ pub(super) fn blockers(subject: &Subject<'_>) -> Vec<&'static str> {
     BLOCKERS.into_iter().filter(is_found).collect()
 }
 
-pub fn present(world: &World) -> Vec<u32> {
+pub fn present(world: &World) -> Vec<NodeId> {
     world.present_nodes().iter().map(|(node, _)| *node).collect()
 }
 
@@ -96,7 +97,7 @@ impl Repair {
         &self.operator.run.world
     }
 
-    pub fn name(&self, node: u32) -> String {
+    pub fn name(&self, node: NodeId) -> String {
         self.world().name_of_host(node).to_owned()
     }
 
@@ -115,7 +116,7 @@ impl Repair {
     }
 
     /// Sends a Redis command, after a login if it needs one.
-    pub async fn send(&mut self, node: u32, line: String) -> Result<(), String> {
+    pub async fn send(&mut self, node: NodeId, line: String) -> Result<(), String> {
         let starts = self.world().node_entry(node).map_or(0, |entry| entry.starts);
         let auth = logins_of(self.world(), node).operator.auth();
         if let Some(auth) = auth.filter(|_| self.logged_in.insert((node, starts))) {

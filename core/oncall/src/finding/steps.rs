@@ -10,16 +10,17 @@ use vitrine_core::config::text::quote;
 use vitrine_core::sim::language::show_name;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::{Life, Scope, World};
+use vitrine_data::NodeId;
 use vitrine_lab::layout::{ACL, shards, state_of};
 
-fn cluster_id(world: &World, node: u32) -> Option<String> {
+fn cluster_id(world: &World, node: NodeId) -> Option<String> {
     Some(world.node_at(node)?.cluster()?.myself().name.to_string())
 }
 
 impl Repair {
     /// Promotes a replica by hand if its stopped master has no AOF and no automatic failover.
     /// Otherwise, the master could restart without its data, and the replicas would copy that state.
-    async fn replace_empty_master(&mut self, before: &World, master: u32) -> Result<(), String> {
+    async fn replace_empty_master(&mut self, before: &World, master: NodeId) -> Result<(), String> {
         let world = self.world();
         let shard = shards(before).into_iter().find(|it| it.master == master && it.slot.is_none());
         let Some(mut shard) = shard.filter(|shard| shard.sentinels.is_empty()) else { return Ok(()) };
@@ -154,7 +155,7 @@ impl Repair {
             let seed = workload.seeds.first().and_then(|seed| before.node_index(seed));
             let old = shards(before).into_iter().find(|it| it.members().any(|node| Some(node) == seed));
             let was_in_old_shard =
-                |master: &u32| old.iter().flat_map(|it| it.members()).any(|node| node == *master);
+                |master: &NodeId| old.iter().flat_map(|it| it.members()).any(|node| node == *master);
             if let Some(master) = shards(self.world()).iter().map(|it| it.master).find(was_in_old_shard) {
                 self.record(format!("workload {name} seeds {}", show_name(&self.name(master)))).await?;
             }

@@ -15,6 +15,7 @@ use vitrine_core::sim::language::{
 use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::workload::{Distribution, Pace};
 use vitrine_core::sim::{Scope, Shape, Target, Workload, World};
+use vitrine_data::NodeId;
 use vitrine_data::audit::Failure;
 use vitrine_lab::layout::{Shard, shards};
 use vitrine_lab::task::yield_now;
@@ -119,7 +120,7 @@ fn workloads(world: &World) -> Vec<Workload> {
         // No master runs, but the application still knows the servers.
         let nodes = world.present_nodes();
         let nodes = nodes.iter().map(|it| it.0);
-        let (replicas, sentinels): (Vec<u32>, _) =
+        let (replicas, sentinels): (Vec<NodeId>, _) =
             nodes.partition(|&node| world.program_of(node).is_some_and(|kind| kind.holds_data()));
         let master = replicas.first().copied().unwrap_or(0);
         let group = String::new();

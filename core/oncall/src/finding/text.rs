@@ -12,9 +12,9 @@ use crate::run::Run;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::{Command, TimeCommand};
-use vitrine_data::Level;
 use vitrine_data::audit::Failure;
 use vitrine_data::numbers::{names, time};
+use vitrine_data::{Level, NodeId};
 use vitrine_files::login::logins_of;
 use vitrine_lab::health::Survey;
 use vitrine_lab::layout::shards;
@@ -58,10 +58,11 @@ fn symptom(run: &Run) -> String {
 
 /// Returns a list of the shards, Sentinels, zones and logins.
 fn layout(world: &World) -> String {
-    let list =
-        |nodes: &[u32]| nodes.iter().map(|&it| code(world.name_of_host(it))).collect::<Vec<_>>().join(", ");
+    let list = |nodes: &[NodeId]| {
+        nodes.iter().map(|&it| code(world.name_of_host(it))).collect::<Vec<_>>().join(", ")
+    };
     let mut out = String::new();
-    let mut item = |label: String, nodes: &[u32]| {
+    let mut item = |label: String, nodes: &[NodeId]| {
         out +=
             &if nodes.is_empty() { format!("- {label}\n") } else { format!("- {label}: {}\n", list(nodes)) };
     };
@@ -70,7 +71,7 @@ fn layout(world: &World) -> String {
         item(format!("Master {}{replicas}", list(&[shard.master])), &shard.replicas);
     }
 
-    let mut groups: OrdMap<String, Vec<u32>> = OrdMap::new();
+    let mut groups: OrdMap<String, Vec<NodeId>> = OrdMap::new();
     for &(node, _) in world.present_nodes().iter() {
         let labels = [
             world.sentinels().any(|it| it == node).then(|| "Sentinels".to_owned()),

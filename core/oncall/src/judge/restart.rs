@@ -11,6 +11,7 @@ use vitrine_core::config::text::quote;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::language::show_name;
 use vitrine_core::sim::model::{FaultKind, Op};
+use vitrine_data::{NodeId, node_ids};
 use vitrine_files::login::logins_of;
 use vitrine_lab::layout::{ACL, state_of};
 use vitrine_protocol::TermKind;
@@ -22,7 +23,7 @@ const ROLE_DIRECTIVES: [&str; 2] = ["replicaof", "slaveof"];
 
 /// The settings of a node that a restart would change, with their values after it.
 pub struct Drift {
-    pub node: u32,
+    pub node: NodeId,
     settings: Vec<(String, String)>,
 }
 
@@ -35,8 +36,8 @@ impl Drift {
 
 /// Restarts all nodes of a copy, and compares their settings. The inner error names one that does not start.
 pub async fn drifts(run: &Run) -> Result<Result<Vec<Drift>, String>, String> {
-    let nodes = (0..run.world.setup().nodes.len() as u32).filter(|&it| run.world.trouble_of(it).is_none());
-    let nodes: Vec<u32> = nodes.filter(|&node| counts(run, node) && !run.world.is_pod(node)).collect();
+    let nodes = node_ids(&run.world).filter(|&it| run.world.trouble_of(it).is_none());
+    let nodes: Vec<NodeId> = nodes.filter(|&node| counts(run, node) && !run.world.is_pod(node)).collect();
     let mut copy = run.clone();
     for &node in &nodes {
         let name = run.name(node);

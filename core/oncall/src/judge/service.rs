@@ -10,6 +10,7 @@ use crate::run::Run;
 use vitrine_core::cost::Fix;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::language::{Command, comment, parse_line};
+use vitrine_data::NodeId;
 use vitrine_data::numbers::{count, names};
 use vitrine_lab::health::{Aspect, Problem, Survey};
 use vitrine_protocol::on_call::incident::{commands, with_roles};
@@ -34,7 +35,7 @@ pub fn replicas_needed(run: &Run) -> usize {
 }
 
 /// Returns whether a node's state affects the verdict. Ignored and unreachable nodes do not.
-pub fn counts(run: &Run, node: u32) -> bool {
+pub fn counts(run: &Run, node: NodeId) -> bool {
     let is_ignored = run.incident.rules.ignored.iter().any(|name| name == run.world.name_of_host(node));
     !is_ignored && !run.is_unreachable(node)
 }

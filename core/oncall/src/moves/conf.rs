@@ -7,6 +7,7 @@
 use vitrine_core::config::text::split_args;
 use vitrine_core::sim::model::{Op, Restored};
 use vitrine_core::sim::{World, marks, stored};
+use vitrine_data::NodeId;
 
 const SYNTAX: &str = "Write it as in `:edit-conf A1 \"maxmemory 2gb\"`.";
 
@@ -35,7 +36,7 @@ fn with_directive(conf: &str, directive: &str) -> String {
 }
 
 /// Returns the directives that a container sets at every start.
-fn arguments(world: &World, node: u32) -> impl Iterator<Item = &str> {
+fn arguments(world: &World, node: NodeId) -> impl Iterator<Item = &str> {
     world.spec(node).restored.iter().filter_map(Restored::directive)
 }
 

@@ -10,6 +10,7 @@ use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
 use vitrine_core::sim::workload::STOPPED;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
+use vitrine_data::NodeId;
 use vitrine_data::numbers::time;
 use vitrine_lab::health::write_error;
 use vitrine_lab::layout::node_with_address;
@@ -27,14 +28,14 @@ pub struct Traffic {
     pub failed: u64,
     pub slowest_us: u64,
     /// The acknowledged requests of each node.
-    pub served: OrdMap<u32, u64>,
+    pub served: OrdMap<NodeId, u64>,
 }
 
 /// One of the application's workloads.
 #[derive(Clone, Default)]
 pub struct App {
     /// The node that acknowledged its last write.
-    pub master: Option<u32>,
+    pub master: Option<NodeId>,
     /// When its last request was acknowledged.
     pub acknowledged_us: u64,
 }

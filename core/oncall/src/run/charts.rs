@@ -8,6 +8,7 @@ use crate::SECOND_US;
 use std::rc::Rc;
 use vitrine_core::sim::World;
 use vitrine_core::sim::chunks::Chunks;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_protocol::on_call::screen::{Chart, Series, Unit};
 
 /// Longer runs are drawn with one point for several seconds.
@@ -36,7 +37,7 @@ pub struct Charts {
 }
 
 /// Returns a node's current figures, in the order of [`NODE_CHARTS`].
-fn figures(world: &World, node: u32, traffic: &Traffic) -> [Option<u64>; NODE_CHARTS.len()] {
+fn figures(world: &World, node: NodeId, traffic: &Traffic) -> [Option<u64>; NODE_CHARTS.len()] {
     let name = world.name_of_host(node);
     let Some(server) = world.node_at(node) else { return Default::default() };
     let status = server.status();
@@ -53,8 +54,7 @@ fn figures(world: &World, node: u32, traffic: &Traffic) -> [Option<u64>; NODE_CH
 impl Charts {
     pub fn sample(&mut self, world: &World, traffic: Traffic) {
         if !self.is_off {
-            let nodes =
-                (0..world.setup().nodes.len() as u32).map(|node| figures(world, node, &traffic)).collect();
+            let nodes = node_ids(world).map(|node| figures(world, node, &traffic)).collect();
             self.samples.push(Rc::new(Sample { at_s: world.now_us() / SECOND_US, traffic, nodes }));
         }
     }
@@ -81,7 +81,7 @@ impl Charts {
 
         for (at, (title, unit)) in NODE_CHARTS.into_iter().enumerate() {
             let of_node =
-                |node: usize| series(world.name_of_host(node as u32), &|it| it.nodes.get(node)?[at]);
+                |node: usize| series(world.name_of_host(node as NodeId), &|it| it.nodes.get(node)?[at]);
             let all = (0..world.setup().nodes.len()).map(of_node);
             charts.push(chart(title, unit, all.filter(|it| it.values.iter().any(Option::is_some)).collect()));
         }

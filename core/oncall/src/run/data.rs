@@ -21,6 +21,7 @@ use vitrine_core::sim::{World, model};
 use vitrine_core::store::Db;
 use vitrine_core::store::num::parse_i64;
 use vitrine_core::store::slot::key_slot;
+use vitrine_data::NodeId;
 use vitrine_lab::layout::shards;
 use vitrine_protocol::on_call::incident::Rules;
 
@@ -33,7 +34,7 @@ struct Stored {
     db: usize,
     name: Vec<u8>,
     /// The master that had it.
-    home: u32,
+    home: NodeId,
     /// The number of keys that it represents, if it is part of a sample.
     weight: u64,
     digest: [u8; 20],
@@ -223,7 +224,7 @@ impl Dataset {
 /// Finds keys where clients would.
 struct Reader<'a> {
     run: &'a Run,
-    masters: Vec<u32>,
+    masters: Vec<NodeId>,
     /// The application's writes that are in flight.
     pending: OrdSet<WriteId>,
     value_lengths: ValueLengths,
@@ -231,7 +232,7 @@ struct Reader<'a> {
 
 impl Reader<'_> {
     /// Returns the databases that serve a key. Outside a cluster, that is the one on `server` if it is known.
-    fn databases(&self, db: usize, name: &[u8], server: Option<u32>) -> impl Iterator<Item = &Db> {
+    fn databases(&self, db: usize, name: &[u8], server: Option<NodeId>) -> impl Iterator<Item = &Db> {
         let slot = key_slot(name);
         self.masters.iter().filter_map(move |&master| {
             let node = self.run.world.node_at(master).filter(|node| !node.loading())?;

@@ -29,6 +29,7 @@ use vitrine_core::sim::language::{
 };
 use vitrine_core::sim::machine::MachinePart;
 use vitrine_core::sim::model::Op;
+use vitrine_data::NodeId;
 use vitrine_lab::experiment::{Budget, Experiment, Tool, advance};
 use vitrine_protocol::lesson::markdown::Problem;
 use vitrine_protocol::on_call::Source;
@@ -138,7 +139,7 @@ impl Run {
     }
 
     /// Returns whether a node's host has lost power for a fixed time, so the learner cannot restart it.
-    pub fn is_unreachable(&self, node: u32) -> bool {
+    pub fn is_unreachable(&self, node: NodeId) -> bool {
         let name = self.world.name_of_host(node);
         let is_timed = |fault: &vitrine_core::sim::fault::FaultEntry| {
             fault.stops && fault.until_us.is_some() && fault.fault.node().as_deref() == Some(name)

@@ -9,6 +9,7 @@ use super::application::Application;
 use vitrine_core::config::{AppendFsync, Config};
 use vitrine_core::cost::Fix;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_lab::layout::{Shard, shards};
 use vitrine_protocol::on_call::incident::RoleError;
 
@@ -18,9 +19,9 @@ pub struct Roles {
     /// Each shard, with a workload that wrote to it.
     shards: Vec<(Shard, Option<String>)>,
     /// The running Sentinels, once for each master that they monitor.
-    pub sentinels: Vec<u32>,
+    pub sentinels: Vec<NodeId>,
     /// Each master, with the persistence of its shard.
-    persistence: Vec<(u32, Persistence)>,
+    persistence: Vec<(NodeId, Persistence)>,
 }
 
 /// What a shard keeps when all its hosts lose power, from least to most.
@@ -74,7 +75,7 @@ impl Roles {
     }
 
     /// Returns the node to which the clients of a former master write now, if that is known.
-    pub fn server_of(&self, master: u32, application: &Application) -> Option<u32> {
+    pub fn server_of(&self, master: NodeId, application: &Application) -> Option<u32> {
         let (_, app) = self.shards.iter().find(|(shard, _)| shard.master == master)?;
         application.apps.get(app.as_ref()?)?.master
     }

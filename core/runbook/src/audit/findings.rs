@@ -15,7 +15,7 @@ use vitrine_collections::OrdSet;
 use vitrine_data::Level;
 use vitrine_data::audit::{self, Outcome, TargetKind};
 use vitrine_data::numbers::{count, names};
-use vitrine_data::runbook::{Finding, Report, Topic};
+use vitrine_data::runbook::{Finding, LineNumber, Report, Topic};
 
 const SAVE: &str =
     "Save a running value with `CONFIG REWRITE` or `ACL SAVE`. Apply an edited one with a restart.";
@@ -46,7 +46,7 @@ pub struct Conclusion {
     remarks: Vec<String>,
 }
 
-fn finding(line: u32, level: Level, text: String, advice: &str) -> Finding {
+fn finding(line: LineNumber, level: Level, text: String, advice: &str) -> Finding {
     Finding { line, level, topic: Topic::Audit, text, advice: advice.into() }
 }
 
@@ -92,7 +92,7 @@ impl Conclusion {
     }
 
     /// Reports a flaw that the runbook has caused, and that shows in the failures `slots`.
-    pub fn add_regression(&mut self, flaw: &audit::Finding, slots: &OrdSet<Slot>, line: u32) {
+    pub fn add_regression(&mut self, flaw: &audit::Finding, slots: &OrdSet<Slot>, line: LineNumber) {
         // Any failover can put two masters into one zone, even an automatic one.
         let needs_zone_loss = !slots.is_empty() && slots.iter().all(|slot| slot.0 == TargetKind::Zone);
         // The data may never grow to a new limit.

@@ -24,7 +24,7 @@ use vitrine_audit::retest::{PartialAudit, RetestError};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
 use vitrine_data::audit::{Failure, Finding, Report, TargetKind};
-use vitrine_data::runbook::{AuditPhase, AuditProgress, Progress};
+use vitrine_data::runbook::{AuditPhase, AuditProgress, LineNumber, Progress};
 use worse::has_flaw;
 
 /// The additional random seeds for the audit before the runbook. A flaw is new only if they do not show it
@@ -152,7 +152,7 @@ struct LineSearch<'a> {
 impl LineSearch<'_> {
     /// Returns the line that introduced a flaw; 0 if the snapshots do not show it. The search runs backward,
     /// because a runbook may cause the same flaw earlier and repair it.
-    async fn line(&mut self, before: &PartialAudit, id: &str, slot: Option<Slot>) -> u32 {
+    async fn line(&mut self, before: &PartialAudit, id: &str, slot: Option<Slot>) -> LineNumber {
         let mut is_next_flawed = true;
         for at in (0..self.snapshots.len()).rev() {
             let is_flawed = if at == 0 { Some(false) } else { self.is_flawed(at, before, id, slot).await };

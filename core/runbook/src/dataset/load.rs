@@ -9,7 +9,7 @@ use vitrine_core::host::LogLevel;
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::quote;
 use vitrine_core::sim::model::{Deployment, NodeSpec};
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::task::yield_now;
 
 /// The name of the server that loads the files.
@@ -22,7 +22,7 @@ const LOAD_US_MAX: u64 = 24 * 3600 * SECOND_US;
 #[derive(Clone)]
 pub struct DataFile {
     /// The node that wrote it.
-    pub node: u32,
+    pub node: NodeId,
     /// Where the copy is.
     pub path: String,
     pub bytes: Rc<[u8]>,

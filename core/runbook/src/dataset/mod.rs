@@ -13,6 +13,7 @@ use elements::Loss;
 use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_core::sim::World;
 use vitrine_core::store::Db;
+use vitrine_data::NodeId;
 use vitrine_data::numbers::thousands;
 
 /// The prefix of the keys that the check writes to tell old data from new.
@@ -94,28 +95,28 @@ pub enum Difference {
 /// The databases of some nodes. A copy shares its memory with the servers until they change it.
 #[derive(Clone, Default)]
 pub struct Dataset {
-    by_node: OrdMap<u32, Vec<Db>>,
+    by_node: OrdMap<NodeId, Vec<Db>>,
 }
 
 impl Dataset {
     /// Copies the data of those nodes that run and have finished loading.
-    pub fn of(world: &World, nodes: impl IntoIterator<Item = u32>) -> Dataset {
+    pub fn of(world: &World, nodes: impl IntoIterator<Item = NodeId>) -> Dataset {
         let data = |node| Some((node, world.node_at(node).filter(|it| !it.loading())?.databases().to_vec()));
         Dataset { by_node: nodes.into_iter().filter_map(data).collect() }
     }
 
     /// Returns the part that some of its nodes have.
-    pub fn part(&self, nodes: &[u32]) -> Dataset {
-        let data = |node: &u32| Some((*node, self.by_node.get(node)?.clone()));
+    pub fn part(&self, nodes: &[NodeId]) -> Dataset {
+        let data = |node: &NodeId| Some((*node, self.by_node.get(node)?.clone()));
         Dataset { by_node: nodes.iter().filter_map(data).collect() }
     }
 
     /// Returns the nodes that have keys.
-    pub fn nodes(&self) -> Vec<u32> {
+    pub fn nodes(&self) -> Vec<NodeId> {
         self.by_node.keys().copied().filter(|&node| self.len_of(node) > 0).collect()
     }
 
-    pub fn len_of(&self, node: u32) -> usize {
+    pub fn len_of(&self, node: NodeId) -> usize {
         self.by_node.get(&node).into_iter().flatten().map(Db::len).sum()
     }
 
@@ -144,7 +145,7 @@ impl Dataset {
         self.database_with(key).is_some()
     }
 
-    pub fn contains_on(&self, node: u32, key: &Key) -> bool {
+    pub fn contains_on(&self, node: NodeId, key: &Key) -> bool {
         self.by_node.get(&node).and_then(|all| all.get(key.db)).is_some_and(|db| db.contains(&key.name))
     }
 

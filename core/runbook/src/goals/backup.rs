@@ -18,8 +18,8 @@ use crate::rehearsal::Rehearsal;
 use crate::words::{clipped, names};
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::size::SizeTask;
-use vitrine_data::Level;
-use vitrine_data::runbook::{GoalKind, Topic};
+use vitrine_data::runbook::{GoalKind, LineNumber, Topic};
+use vitrine_data::{Level, NodeId};
 
 const EACH_SHARD: &str = "Copy the dump of one node in each shard, each to its own file. If the script is meant for one shard, pass `--goal backup=NODE`.";
 
@@ -42,14 +42,14 @@ pub async fn check(run: &Rehearsal, baseline: &Baseline, plan: &Plan) -> Outcome
     }
 
     let mut outcome = Outcome::default();
-    let miss_for = |masters: &[u32]| {
+    let miss_for = |masters: &[NodeId]| {
         let masters = Vec::from_iter(masters.iter().map(|&node| run.name(node)));
         let text = format!("The backup lacks the keys of {}.", names(&masters));
         (!masters.is_empty()).then(|| Miss::new(line, text, EACH_SHARD))
     };
 
     // If only some shards are required, the result names the only one, and warns about the rest of a cluster.
-    let (required, mut others): (Vec<u32>, Vec<u32>) =
+    let (required, mut others): (Vec<NodeId>, Vec<NodeId>) =
         baseline.data.nodes().into_iter().partition(|&master| is_required(run, plan, master));
     if let ([only], [_, ..]) = (&required[..], &others[..]) {
         outcome.argument = Some(run.name(*only));
@@ -72,7 +72,7 @@ pub async fn check(run: &Rehearsal, baseline: &Baseline, plan: &Plan) -> Outcome
 }
 
 /// Returns whether the backup must have a master's data.
-fn is_required(run: &Rehearsal, plan: &Plan, master: u32) -> bool {
+fn is_required(run: &Rehearsal, plan: &Plan, master: NodeId) -> bool {
     if let Some(node) = plan.argument.as_ref().and_then(|name| run.world.node_index(name)) {
         return run.initial_master_of(node) == master;
     }
@@ -86,14 +86,14 @@ fn is_required(run: &Rehearsal, plan: &Plan, master: u32) -> bool {
 }
 
 /// Returns whether a node has a master's data: as that master, as its replica, or as the target of a copy.
-fn is_of_shard(run: &Rehearsal, node: u32, master: u32) -> bool {
+fn is_of_shard(run: &Rehearsal, node: NodeId, master: NodeId) -> bool {
     run.initial_master_of(node) == master
         || run.journal.transfers.iter().any(|it| it.source == master && it.target == node)
         || run.master_of(node) == master
 }
 
 /// Looks for one copy that has all data of a master.
-async fn check_shard(run: &Rehearsal, baseline: &Baseline, master: u32) -> Result<(), Failure> {
+async fn check_shard(run: &Rehearsal, baseline: &Baseline, master: NodeId) -> Result<(), Failure> {
     let expected = baseline.data.part(&[master]);
     let copies =
         Vec::from_iter(run.journal.copies.iter().filter(|it| is_of_shard(run, it.file.node, master)));
@@ -144,7 +144,7 @@ fn lack_of(run: &Rehearsal, baseline: &Baseline, expected: &Dataset, loaded: &Da
     })
 }
 
-fn misplaced(line: u32, StoredCopy { file, storage }: &StoredCopy) -> Miss {
+fn misplaced(line: LineNumber, StoredCopy { file, storage }: &StoredCopy) -> Miss {
     let place = if *storage == Storage::Container { "a container" } else { "the data folder" };
     let text =
         format!("The only copy, `{}`, is inside {place}, and would be lost with it.", clipped(&file.path, 1));

@@ -14,7 +14,7 @@ use crate::rehearsal::Rehearsal;
 use crate::words::names;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_data::Level;
-use vitrine_data::runbook::{GoalKind, Topic};
+use vitrine_data::runbook::{GoalKind, LineNumber, Topic};
 
 const ADVICE: &str = "If that is intended, declare it with `--may-delete PATTERN`. Otherwise, narrow the command, \
                       or first send `BGSAVE` and copy the dump. A replica is not a backup: it loses the keys too.";
@@ -22,7 +22,7 @@ const ADVICE: &str = "If that is intended, declare it with `--may-delete PATTERN
 /// What the keys of one finding have in common.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct GroupKey {
-    line: u32,
+    line: LineNumber,
     level: Level,
     difference: Difference,
     manner: Manner,

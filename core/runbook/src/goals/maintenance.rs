@@ -8,6 +8,7 @@ use crate::dataset::Dataset;
 use crate::journal::Miss;
 use crate::rehearsal::Rehearsal;
 use crate::words::clipped;
+use vitrine_data::NodeId;
 
 /// The errors of a master that refuses every write.
 const REFUSALS: [&str; 4] = ["OOM", "NOREPLICAS", "MISCONF", "CLUSTERDOWN"];
@@ -40,7 +41,7 @@ pub fn check(run: &Rehearsal) -> Outcome {
 }
 
 /// Returns why a master refuses writes, if it does. The write is tried on a copy of the server.
-fn write_obstacle(run: &Rehearsal, master: u32) -> Option<String> {
+fn write_obstacle(run: &Rehearsal, master: NodeId) -> Option<String> {
     if run.world.pauses_clients(master, true) {
         return Some("`CLIENT PAUSE` is still in effect.".into());
     }

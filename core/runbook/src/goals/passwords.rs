@@ -20,7 +20,7 @@ const EMBEDDED_NAME_LEN_MIN: usize = 3;
 
 /// Adds the evidence that a new password is unintended. `added` has the logins that the nodes have gained.
 pub fn check(run: &Rehearsal, baseline: &Baseline, added: &[&Credential], outcome: &mut Outcome) {
-    let nodes = 0..run.judge.nodes.len() as u32;
+    let nodes = run.judge.node_ids();
     let accepted = Vec::from_iter(nodes.filter_map(|node| Credential::all_of(&run.world, node)).flatten());
 
     check_expansion(run, added, outcome);

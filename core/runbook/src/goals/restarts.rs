@@ -8,7 +8,7 @@ use crate::rehearsal::Rehearsal;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::{FaultKind, Op};
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::task::yield_now;
 
 /// A server reads its configuration and its ACL file within this time, in virtual microseconds.
@@ -20,9 +20,9 @@ const PERIODS_MAX: u32 = 120;
 #[derive(Default)]
 pub struct Restarts {
     /// The credentials that each restarted node accepts.
-    pub accepted: OrdMap<u32, OrdSet<Credential>>,
+    pub accepted: OrdMap<NodeId, OrdSet<Credential>>,
     /// The nodes that did not start again.
-    pub failed: Vec<u32>,
+    pub failed: Vec<NodeId>,
 }
 
 /// Restarts each node whose logins have changed.
@@ -33,7 +33,7 @@ pub async fn try_restarts(run: &mut Rehearsal, baseline: &Baseline) -> Restarts 
         return restarts;
     }
 
-    for node in 0..run.judge.nodes.len() as u32 {
+    for node in run.judge.node_ids() {
         let now = Credential::all_of(&run.world, node);
         if now.is_none() || now.as_ref() == baseline.credentials.get(&node) {
             continue;
@@ -57,7 +57,7 @@ pub async fn try_restarts(run: &mut Rehearsal, baseline: &Baseline) -> Restarts 
 }
 
 /// Returns a copy of the world in which a node was killed and has started again.
-async fn with_next_process(run: &Rehearsal, node: u32) -> Option<World> {
+async fn with_next_process(run: &Rehearsal, node: NodeId) -> Option<World> {
     let mut world = run.world.clone();
     for name in run.running_workloads() {
         drop(world.stop_workload(&name));

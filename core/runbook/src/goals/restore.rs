@@ -19,17 +19,18 @@ use crate::rehearsal::Rehearsal;
 use crate::words::names;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::store::slot::key_slot;
+use vitrine_data::NodeId;
 use vitrine_data::runbook::GoalKind;
 
 /// A backup, and the node that should serve it.
 struct Restore<'a> {
     file: &'a DataFile,
-    node: u32,
+    node: NodeId,
     placement: Option<&'a Placement>,
 }
 
 /// Returns the placements on the setup's own servers.
-pub fn placements(run: &Rehearsal) -> impl Iterator<Item = (u32, &Placement)> {
+pub fn placements(run: &Rehearsal) -> impl Iterator<Item = (NodeId, &Placement)> {
     let all = run.journal.placements.iter().map(|(node, placement)| (*node, placement));
     all.filter(|(node, _)| !run.containers.scratch.contains(node))
 }
@@ -62,7 +63,7 @@ fn restores(run: &Rehearsal) -> Vec<Restore<'_>> {
 }
 
 /// Returns the nodes whose data a restore is meant to replace, each with the time up to which it discards writes.
-pub fn replaced_data(run: &Rehearsal) -> OrdMap<u32, u64> {
+pub fn replaced_data(run: &Rehearsal) -> OrdMap<NodeId, u64> {
     let mut times = OrdMap::new();
     if run.is_rolling_back() {
         for Restore { node, placement, .. } in restores(run) {

@@ -13,6 +13,7 @@ use crate::plan::Plan;
 use crate::rehearsal::Rehearsal;
 use crate::words::{clipped, names, verb};
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_data::NodeId;
 use vitrine_shell::matches_glob;
 
 const EVERY_NODE: &str =
@@ -22,7 +23,7 @@ const EVERY_NODE: &str =
 #[derive(Default)]
 struct Change {
     /// What each running node accepts now.
-    accepted: OrdMap<u32, OrdSet<Credential>>,
+    accepted: OrdMap<NodeId, OrdSet<Credential>>,
     /// The logins that any node accepted before the first line.
     before: OrdSet<Credential>,
     /// The logins that any node has gained.
@@ -32,7 +33,7 @@ struct Change {
 }
 
 impl Change {
-    fn of(run: &Rehearsal, baseline: &Baseline, nodes: &[u32]) -> Change {
+    fn of(run: &Rehearsal, baseline: &Baseline, nodes: &[NodeId]) -> Change {
         let mut change = Change::default();
         for &node in nodes {
             let Some(now) = Credential::all_of(&run.world, node) else { continue };
@@ -193,13 +194,13 @@ fn includes(wide: &str, narrow: &str) -> bool {
 enum Group {
     Sentinels,
     Servers,
-    Shard(u32),
+    Shard(NodeId),
 }
 
 /// Returns the change of each group. Unless the user has stated the goal, unrelated servers may differ.
 fn changes(run: &Rehearsal, baseline: &Baseline) -> Vec<Change> {
     let is_stated = run.has_stated_goal(vitrine_data::runbook::GoalKind::Rotate);
-    let mut groups = OrdMap::<Group, Vec<u32>>::new();
+    let mut groups = OrdMap::<Group, Vec<NodeId>>::new();
     for (node, state) in (0..).zip(&run.judge.nodes) {
         let group = match state.is_data_node {
             false => Group::Sentinels,
@@ -263,7 +264,7 @@ pub fn check(run: &Rehearsal, baseline: &Baseline, plan: &Plan, restarts: &Resta
     }
 
     let doubt =
-        |&node: &u32| format!("{} does not start again, so its saved logins are unknown", run.name(node));
+        |&node: &NodeId| format!("{} does not start again, so its saved logins are unknown", run.name(node));
     let mut outcome = Outcome {
         misses,
         warnings,

@@ -9,6 +9,7 @@ use crate::plan::Plan;
 use crate::rehearsal::Rehearsal;
 use crate::words::{names, verb};
 use vitrine_collections::OrdMap;
+use vitrine_data::NodeId;
 use vitrine_files::release::Release;
 
 /// A version as the user writes it. `7.2` matches every 7.2.x, of either product.
@@ -40,20 +41,20 @@ fn label(release: Release) -> String {
 }
 
 /// Returns the nodes that are still part of the setup.
-fn members(run: &Rehearsal) -> impl Iterator<Item = u32> {
-    let nodes = 0..run.judge.nodes.len() as u32;
+fn members(run: &Rehearsal) -> impl Iterator<Item = NodeId> {
+    let nodes = run.judge.node_ids();
     nodes.filter(|node| !run.world.is_removed(*node) && !run.containers.removed.contains(node))
 }
 
 /// Returns what a node runs. An installed release takes effect only when the node starts.
-fn release_of(run: &Rehearsal, baseline: &Baseline, node: u32) -> Option<Release> {
+fn release_of(run: &Rehearsal, baseline: &Baseline, node: NodeId) -> Option<Release> {
     let now = run.judge.nodes.get(node as usize).filter(|it| it.is_running())?;
     let has_started = run.judge.initial.get(node as usize).is_none_or(|first| first.starts != now.starts);
     if has_started { Some(run.running_release(node)) } else { baseline.releases.get(&node).copied() }
 }
 
 /// Returns a node's release if it has changed. An added node counts if no node ran its release before.
-fn new_release(run: &Rehearsal, baseline: &Baseline, node: u32) -> Option<Release> {
+fn new_release(run: &Rehearsal, baseline: &Baseline, node: NodeId) -> Option<Release> {
     release_of(run, baseline, node).filter(|&now| match baseline.releases.get(&node) {
         Some(&old) => label(old) != label(now),
         None => baseline.releases.values().all(|&old| label(old) != label(now)),
@@ -78,7 +79,7 @@ pub fn check(run: &Rehearsal, baseline: &Baseline, plan: &Plan) -> Outcome {
     };
 
     // Sentinels are often upgraded by a separate runbook, so they count only if the user has stated the goal.
-    let is_required = |&node: &u32| plan.is_stated() || run.judge.nodes[node as usize].is_data_node;
+    let is_required = |&node: &NodeId| plan.is_stated() || run.judge.nodes[node as usize].is_data_node;
     let mut nodes_by_release = OrdMap::<Option<String>, Vec<String>>::new();
     for node in members(run).filter(is_required) {
         let release = release_of(run, baseline, node);

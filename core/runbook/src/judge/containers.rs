@@ -13,15 +13,15 @@ use crate::rehearsal::Rehearsal;
 use std::net::IpAddr;
 use vitrine_core::sim::model::NodeSpec;
 use vitrine_core::sim::world::World;
-use vitrine_data::runbook::Topic;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::runbook::{LineNumber, Topic};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_lab::scale::machine;
 
 /// Sentinels look up the name of a server that is down once a second, so a shorter stop goes unnoticed.
 const UNNOTICED_US: u64 = SECOND_US;
 
 /// Returns whether a Sentinel knows a node by a name, and resolves that at every reconnect.
-fn is_monitored_by_name(world: &World, node: u32) -> bool {
+fn is_monitored_by_name(world: &World, node: NodeId) -> bool {
     let is_name = |host: &str, port: u16| {
         host != "localhost"
             && host.parse::<IpAddr>().is_err()
@@ -42,7 +42,7 @@ fn is_monitored_by_name(world: &World, node: u32) -> bool {
 impl Rehearsal {
     /// Tests whether each health check can log in with the password that it had at first.
     pub(super) fn probe_health_checks(&mut self) {
-        for node in 0..self.judge.nodes.len() as u32 {
+        for node in self.judge.node_ids() {
             let world = &self.experiment.world;
             let Some(check) = machine(world, node).supervisor.and_then(|it| it.check) else { continue };
             let needs_login =
@@ -73,7 +73,7 @@ impl Rehearsal {
     }
 
     /// Reports a health check that cannot log in since `line`.
-    fn report_rejected_check(&mut self, node: u32, line: u32) {
+    fn report_rejected_check(&mut self, node: NodeId, line: LineNumber) {
         let restarts =
             machine(&self.world, node).supervisor.and_then(|it| it.check).is_some_and(|it| it.restarts);
         let [initial_starts, current_starts] =
@@ -100,7 +100,7 @@ impl Rehearsal {
     }
 
     /// Records that a node's process has ended or started.
-    pub(super) fn track_container(&mut self, node: u32, has_process: bool) {
+    pub(super) fn track_container(&mut self, node: NodeId, has_process: bool) {
         if has_process {
             self.report_lost_name(node);
         } else if self.world.spec(node).container.is_of_compose() && is_monitored_by_name(&self.world, node) {
@@ -110,7 +110,7 @@ impl Rehearsal {
     }
 
     /// Reports a container that was stopped for long enough that Sentinels would fail to resolve its name.
-    fn report_lost_name(&mut self, node: u32) {
+    fn report_lost_name(&mut self, node: NodeId) {
         let stop = self.judge.containers.stops.remove(&node);
         let Some(Moment { at_us: since_us, line }) =
             stop.filter(|it| self.now_us() - it.at_us >= UNNOTICED_US)
@@ -133,7 +133,7 @@ impl Rehearsal {
 
     /// Reports the rejected health checks and the missing names that remain after the last line.
     pub(super) fn judge_containers(&mut self) {
-        for node in 0..self.judge.nodes.len() as u32 {
+        for node in self.judge.node_ids() {
             self.report_lost_name(node);
             if let Some(Moment { line, .. }) = self.judge.containers.rejections.remove(&node) {
                 self.report_rejected_check(node, line);
@@ -142,7 +142,7 @@ impl Rehearsal {
     }
 
     /// Warns if a node's `maxmemory` is so high that the OOM killer acts first.
-    pub(super) fn judge_maxmemory(&mut self, node: u32) {
+    pub(super) fn judge_maxmemory(&mut self, node: NodeId) {
         let host = machine(&self.world, node).host.unwrap_or_default();
         let Some(limit) = host.limit_bytes.into_iter().chain(host.memory_bytes).min() else { return };
         if self.world.node_at(node).is_some_and(|server| server.config().maxmemory >= limit) {

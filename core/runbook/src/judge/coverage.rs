@@ -9,7 +9,7 @@ use crate::script::reason::{Reason, Skipped};
 use crate::words::{count, ranges};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_data::Level;
-use vitrine_data::runbook::{Commands, Topic};
+use vitrine_data::runbook::{Commands, LineNumber, Topic};
 
 /// The coverage of a run.
 pub struct Tally {
@@ -17,12 +17,12 @@ pub struct Tally {
     /// Some required commands did not run.
     pub has_gaps: bool,
     /// The lines that the user has marked as optional, or can mark, each with its command.
-    pub markable: OrdMap<u32, String>,
+    pub markable: OrdMap<LineNumber, String>,
 }
 
 impl Rehearsal {
     /// Counts the commands, and reports those that did not run. The user does not expect the `optional` lines to run.
-    pub fn judge_coverage(&mut self, optional: &[u32]) -> Tally {
+    pub fn judge_coverage(&mut self, optional: &[LineNumber]) -> Tally {
         let mut skipped = self.coverage.skipped();
         skipped.retain(|one| one.reason == Reason::Unread || !self.declarations.excuses(&one.text, one.line));
         for one in skipped.iter_mut().filter(|one| optional.contains(&one.line)) {
@@ -56,7 +56,7 @@ impl Rehearsal {
             }
 
             let (why, advice) = first.reason.explanation();
-            let lines: OrdSet<u32> = group[1..].iter().map(|one| one.line).collect();
+            let lines: OrdSet<LineNumber> = group[1..].iter().map(|one| one.line).collect();
             let more = match group.len() as u64 - 1 {
                 0 => String::new(),
                 more => format!(
@@ -77,7 +77,7 @@ impl Rehearsal {
     /// Warns about steps that always failed, where `|| true` or a condition suppressed the error.
     fn warn_of_ignored_failures(&mut self) {
         let failed = self.coverage.accepted.iter().filter(|(_, is_accepted)| !**is_accepted);
-        for line in failed.map(|(site, _)| site.line).collect::<OrdSet<u32>>() {
+        for line in failed.map(|(site, _)| site.line).collect::<OrdSet<LineNumber>>() {
             if !self.has_finding(|finding| finding.line == line && finding.level <= Level::Warning) {
                 let text = "This command failed every time it ran, so it changed nothing.";
                 self.add_finding_at(

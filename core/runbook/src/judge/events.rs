@@ -22,7 +22,7 @@ use vitrine_core::host::LogLevel;
 use vitrine_core::sim::Life;
 use vitrine_data::numbers::thousands;
 use vitrine_data::runbook::Topic;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 
 /// The maximum interval between observations, in virtual microseconds. Large clusters are observed less
 /// often.
@@ -72,13 +72,13 @@ impl Rehearsal {
     }
 
     /// Records a change for the report, and remembers the last step as the cause of this aspect's state.
-    fn record_node_change(&mut self, node: u32, aspect: Aspect, text: String) {
+    fn record_node_change(&mut self, node: NodeId, aspect: Aspect, text: String) {
         self.judge.causes.insert((node, aspect), self.last_step().line);
         self.record_change(self.line, text);
     }
 
     /// Records that a process has started, stopped or resumed, and reports one that has exited with an error.
-    fn compare_process(&mut self, node: u32, before: &NodeState, now: &NodeState) {
+    fn compare_process(&mut self, node: NodeId, before: &NodeState, now: &NodeState) {
         let name = &now.name;
         let is_restarted = now.starts != before.starts;
         if before.is_running() && (is_restarted || !now.is_running()) && before.is_ready && before.is_master()
@@ -156,7 +156,7 @@ impl Rehearsal {
 
     /// Records changes of a node's role, ID and replication link, and of its numbers of slots, peers and
     /// keys.
-    fn compare_role(&mut self, node: u32, before: &NodeState, now: &NodeState) {
+    fn compare_role(&mut self, node: NodeId, before: &NodeState, now: &NodeState) {
         let name = &now.name;
         if now.sentinel_master != before.sentinel_master
             && let Some(place) = &now.sentinel_master
@@ -227,7 +227,7 @@ impl Rehearsal {
     }
 
     /// Judges the stop of a master. `judge.nodes` still holds the previous observation.
-    fn judge_master_stop(&mut self, node: u32, master: &NodeState, now: &NodeState) {
+    fn judge_master_stop(&mut self, node: NodeId, master: &NodeState, now: &NodeState) {
         if self.world.named_master(node).is_some_and(|named| named != node) {
             return;
         }
@@ -317,7 +317,7 @@ impl Rehearsal {
     }
 
     /// Reports the runtime settings that a node lost when it restarted.
-    fn compare_settings(&mut self, node: u32) {
+    fn compare_settings(&mut self, node: NodeId) {
         if self.world.node_at(node).is_none() {
             return;
         }
@@ -343,7 +343,7 @@ impl Rehearsal {
 
     /// Records that a node accepted a command. `words` must be lowercase. `was_behind` means that the node
     /// was an out-of-sync replica.
-    pub fn record_accepted(&mut self, node: u32, words: &[&str], was_behind: bool) {
+    pub fn record_accepted(&mut self, node: NodeId, words: &[&str], was_behind: bool) {
         let line = self.line;
         let now_us = self.now_us();
         let name = self.name(node);
@@ -418,8 +418,8 @@ impl Rehearsal {
 
     /// Warns about FORCE or TAKEOVER while the master is running. The window for lost writes is so short that
     /// a run can miss it.
-    fn judge_forced_failover(&mut self, node: u32, options: &[&str]) {
-        let state = |node: u32| self.judge.node(node);
+    fn judge_forced_failover(&mut self, node: NodeId, options: &[&str]) {
+        let state = |node: NodeId| self.judge.node(node);
         let master = state(node).and_then(|it| it.master).or(self.judge.former_masters.get(&node).copied());
         if let (Some(master), [option]) =
             (master.and_then(state).filter(|master| master.is_running()), options)
@@ -435,8 +435,8 @@ impl Rehearsal {
     }
 
     /// Returns whether a node is a replica that is out of sync with a running master.
-    pub fn is_behind(&self, node: u32) -> bool {
-        let state = |node: u32| self.judge.node(node);
+    pub fn is_behind(&self, node: NodeId) -> bool {
+        let state = |node: NodeId| self.judge.node(node);
         state(node).is_some_and(|replica| {
             replica.is_replica
                 && !replica.in_sync

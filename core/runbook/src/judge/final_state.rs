@@ -20,8 +20,8 @@ use vitrine_collections::OrdMap;
 use vitrine_core::config::VersionedConfig;
 use vitrine_core::sim::Life;
 use vitrine_core::version::Behavior;
-use vitrine_data::Level;
 use vitrine_data::runbook::{Finding, Topic};
+use vitrine_data::{Level, NodeId};
 use vitrine_lab::health;
 
 /// The maximum number of nodes whose cluster view is read. With a thousand nodes, all views together have a
@@ -31,7 +31,7 @@ const VIEWS_MAX: usize = 100;
 const PAUSE_LEFT_MAX_US: u64 = 30_000_000;
 
 /// For each node ID, the other running nodes that list it.
-type ListedBy = OrdMap<String, Vec<u32>>;
+type ListedBy = OrdMap<String, Vec<NodeId>>;
 
 impl Rehearsal {
     /// Judges the state that the runbook has left.
@@ -85,16 +85,16 @@ impl Rehearsal {
             && !is_replaced
     }
 
-    fn node_states(&self) -> impl Iterator<Item = (u32, &NodeState)> {
+    fn node_states(&self) -> impl Iterator<Item = (NodeId, &NodeState)> {
         (0..).zip(&self.judge.nodes)
     }
 
-    fn names_of(&self, nodes: &[u32]) -> String {
+    fn names_of(&self, nodes: &[NodeId]) -> String {
         names(&nodes.iter().map(|&node| self.name(node)).collect::<Vec<_>>())
     }
 
     /// Returns what the health survey finds on a node. Under load, a replica may be any number of bytes behind.
-    pub fn health(&self, node: u32) -> impl Iterator<Item = health::Problem> {
+    pub fn health(&self, node: NodeId) -> impl Iterator<Item = health::Problem> {
         health::of_node(&self.world, node, i64::MAX)
     }
 
@@ -103,8 +103,8 @@ impl Rehearsal {
         let mut listed_by = ListedBy::new();
         // A node that has left the cluster still lists its nodes. Only members count: masters with slots, and
         // their replicas.
-        let has_slots = |node: u32| self.judge.node(node).is_some_and(|state| state.slots > 0);
-        let is_member = |(node, state): &(u32, &NodeState)| {
+        let has_slots = |node: NodeId| self.judge.node(node).is_some_and(|state| state.slots > 0);
+        let is_member = |(node, state): &(NodeId, &NodeState)| {
             has_slots(*node)
                 || (state.master.is_some_and(has_slots) && !self.judge.forgotten.contains_key(&state.id))
         };
@@ -175,7 +175,7 @@ impl Rehearsal {
     }
 
     /// Reports an ID that `nodes` still list but should have forgotten.
-    fn stale_id_problem(&self, id: &str, nodes: &[u32]) -> Option<Problem> {
+    fn stale_id_problem(&self, id: &str, nodes: &[NodeId]) -> Option<Problem> {
         let replaced = self.judge.new_ids.iter().find(|new| new.old == id);
         let owner = self.node_states().find(|(_, state)| state.id == id);
         let forget = self.judge.forgotten.get(id);
@@ -231,7 +231,7 @@ impl Rehearsal {
     }
 
     /// Reports a node that its supervisor, such as Docker, keeps restarting or has not started again.
-    fn supervisor_problem(&self, node: u32, state: &NodeState) -> Option<(Kind, Finding)> {
+    fn supervisor_problem(&self, node: NodeId, state: &NodeState) -> Option<(Kind, Finding)> {
         let name = &state.name;
         let view = self.world.supervisor_view(&state.name)?;
         let restarts_if_unhealthy = view.settings.check.is_some_and(|check| check.restarts);
@@ -270,7 +270,7 @@ impl Rehearsal {
     /// Reports a node that is down or is no longer a member of the cluster.
     fn membership_problem(
         &self,
-        node: u32,
+        node: NodeId,
         state: &NodeState,
         listed_by: &ListedBy,
     ) -> Option<(Kind, Finding)> {
@@ -324,20 +324,20 @@ impl Rehearsal {
     }
 
     /// Returns the kind of problem of a replica whose release is too old for its master's RDB files.
-    fn old_replica(&self, node: u32, state: &NodeState) -> Kind {
-        let release = |node: u32| self.release_of(node, self.judge.nodes[node as usize].version);
+    fn old_replica(&self, node: NodeId, state: &NodeState) -> Kind {
+        let release = |node: NodeId| self.release_of(node, self.judge.nodes[node as usize].version);
         Kind::OldReplica(state.master, [node, state.master.unwrap_or(node)].map(release))
     }
 
     /// Reports a replica that cannot sync, or a master that is left without a replica.
-    fn replication_problem(&self, node: u32, state: &NodeState) -> Option<(Kind, Finding)> {
+    fn replication_problem(&self, node: NodeId, state: &NodeState) -> Option<(Kind, Finding)> {
         let name = &state.name;
         if !state.is_running() || !state.is_data_node {
             return None;
         }
 
         let last_change =
-            |node: u32| self.judge.cause(node, Aspect::Role).max(self.judge.cause(node, Aspect::Process));
+            |node: NodeId| self.judge.cause(node, Aspect::Role).max(self.judge.cause(node, Aspect::Process));
         if let Some(problem) = self.old_replica_problem(node, state) {
             return Some((self.old_replica(node, state), problem));
         }
@@ -368,7 +368,7 @@ impl Rehearsal {
         let initial = self.judge.initial.get(node as usize);
         let initial_master = initial.and_then(|initial| initial.master).unwrap_or(node);
         // Another node from its original shard.
-        let is_peer = |(peer_node, initial): &(u32, &NodeState)| {
+        let is_peer = |(peer_node, initial): &(NodeId, &NodeState)| {
             *peer_node != node
                 && initial.is_running()
                 && (*peer_node == initial_master || initial.master == Some(initial_master))
@@ -443,7 +443,7 @@ impl Rehearsal {
 
     /// Outside cluster mode, reports a promoted replica whose old master is still a master.
     fn split_brain(&self) -> Option<Problem> {
-        let is_master = |node: u32| {
+        let is_master = |node: NodeId| {
             self.judge
                 .node(node)
                 .is_some_and(|state| state.is_ready && state.id.is_empty() && state.is_master())

@@ -7,13 +7,14 @@
 use crate::observed::node_state::{NodeState, SLOTS, served_slots};
 use crate::rehearsal::Rehearsal;
 use vitrine_collections::OrdMap;
+use vitrine_data::NodeId;
 use vitrine_lab::health;
 
 impl Rehearsal {
     /// Returns the slots that are migrating or importing, each with its nodes.
-    pub(super) fn open_slots(&self) -> OrdMap<u16, Vec<u32>> {
-        let mut open = OrdMap::<u16, Vec<u32>>::new();
-        for node in 0..self.judge.nodes.len() as u32 {
+    pub(super) fn open_slots(&self) -> OrdMap<u16, Vec<NodeId>> {
+        let mut open = OrdMap::<u16, Vec<NodeId>>::new();
+        for node in self.judge.node_ids() {
             for slot in health::open_slots(&self.world, node) {
                 open.entry(slot).or_default().push(node);
             }
@@ -22,7 +23,7 @@ impl Rehearsal {
     }
 
     /// Returns whether a complaint predates the runbook. `asked` is the node that the check was sent to.
-    pub fn is_inherited(&self, complaint: &str, asked: u32) -> bool {
+    pub fn is_inherited(&self, complaint: &str, asked: NodeId) -> bool {
         let judge = &self.judge;
         if complaint.contains("has slots in") || complaint.contains("slots are open") {
             let slots = complaint.trim_end().trim_end_matches('.').rsplit(' ').next().unwrap_or_default();
@@ -40,7 +41,7 @@ impl Rehearsal {
         }
 
         // Any other complaint is inherited if it names a node that has been down since the start.
-        let is_still_off = |node: u32, first: &NodeState, now: &NodeState| {
+        let is_still_off = |node: NodeId, first: &NodeState, now: &NodeState| {
             node != asked && !first.is_running() && !now.is_running() && first.starts == now.starts
         };
         (0..).zip(judge.initial.iter().zip(&judge.nodes)).any(|(node, (first, now))| {

@@ -16,6 +16,7 @@ use crate::observed::node_state::NodeState;
 use crate::rehearsal::Rehearsal;
 use crate::variation::PEAK;
 use vitrine_collections::OrdSet;
+use vitrine_data::NodeId;
 use vitrine_files::word_list::is_in;
 
 /// The commands that can change keys that are not among their arguments.
@@ -23,13 +24,13 @@ const CAN_CHANGE_ANY_KEY: &str = "flushall flushdb swapdb eval evalsha fcall exe
 
 impl Rehearsal {
     /// Returns the masters that serve the application's data.
-    pub fn masters(&self) -> Vec<u32> {
+    pub fn masters(&self) -> Vec<NodeId> {
         let all = (0..).zip(&self.judge.nodes).filter(|(_, state)| state.is_ready && state.is_master());
         all.map(|(node, _)| node).filter(|node| !self.containers.scratch.contains(node)).collect()
     }
 
     /// Returns the master at the top of a node's chain of replicas, or else the node itself.
-    pub fn master_of(&self, node: u32) -> u32 {
+    pub fn master_of(&self, node: NodeId) -> u32 {
         let chain = std::iter::successors(Some(node), |&node| self.judge.node(node)?.master);
 
         // Replicas can form a cycle, so the walk is bounded.
@@ -38,20 +39,20 @@ impl Rehearsal {
     }
 
     /// Returns a node's master before the first line, or else the node itself.
-    pub fn initial_master_of(&self, node: u32) -> u32 {
+    pub fn initial_master_of(&self, node: NodeId) -> u32 {
         let chain = std::iter::successors(Some(node), |&node| self.judge.initial.get(node as usize)?.master);
         chain.take(self.judge.nodes.len()).last().unwrap_or(node)
     }
 
-    pub fn is_in_cluster(&self, node: u32) -> bool {
+    pub fn is_in_cluster(&self, node: NodeId) -> bool {
         self.judge.node(node).is_some_and(|state| !state.id.is_empty())
     }
 
     /// Returns all masters of a node's cluster, or else the node itself.
-    pub fn with_other_shards(&self, node: u32) -> Vec<u32> {
+    pub fn with_other_shards(&self, node: NodeId) -> Vec<u32> {
         let Some(view) = self.world.node_at(node).and_then(|it| it.cluster_view()) else { return vec![node] };
         let is_known =
-            |&other: &u32| view.nodes.iter().any(|it| it.name == self.judge.nodes[other as usize].id);
+            |&other: &NodeId| view.nodes.iter().any(|it| it.name == self.judge.nodes[other as usize].id);
         self.masters().into_iter().filter(is_known).collect()
     }
 
@@ -62,7 +63,7 @@ impl Rehearsal {
 
     /// Records the data, credentials and versions that the final state is compared with.
     pub fn take_baseline(&mut self) {
-        let nodes = || 0..self.judge.nodes.len() as u32;
+        let nodes = || self.judge.node_ids();
         let baseline = Baseline {
             at_us: self.now_us(),
             data: Dataset::of(&self.world, self.masters()),
@@ -145,7 +146,7 @@ impl Rehearsal {
 
     /// Records that data moves to `target`. If the source is a replica, its original master is recorded
     /// instead.
-    pub fn record_transfer(&mut self, source: u32, target: u32) {
+    pub fn record_transfer(&mut self, source: NodeId, target: NodeId) {
         let transfer = Transfer { source: self.initial_master_of(source), target };
         if transfer.source != target && !self.journal.transfers.contains(&transfer) {
             self.journal.transfers.push(transfer);
@@ -245,7 +246,7 @@ impl Rehearsal {
     }
 
     /// Returns the line that most likely made a node lose keys, if no command deleted them.
-    pub fn line_of_loss(&self, node: u32) -> u32 {
+    pub fn line_of_loss(&self, node: NodeId) -> u32 {
         use crate::observed::Aspect::{Keys, Process, Role};
         let aspects = if self.judge.is_replica(node) { [Role, Keys, Process] } else { [Keys, Process, Role] };
         let mut lines = aspects.into_iter().map(|aspect| self.judge.cause(node, aspect));

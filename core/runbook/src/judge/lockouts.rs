@@ -16,22 +16,22 @@ use vitrine_collections::OrdMap;
 use vitrine_core::config::Config;
 use vitrine_core::sim::language::show_name;
 use vitrine_core::sim::world::World;
-use vitrine_data::Level;
 use vitrine_data::login::Login;
-use vitrine_data::runbook::{LONG_WAIT_US, Topic};
+use vitrine_data::runbook::{LONG_WAIT_US, LineNumber, Topic};
+use vitrine_data::{Level, NodeId};
 
 /// With more nodes than this, there is no probe after each step, because the cost is nodes times steps.
 const NODES_MAX: usize = 30;
 
 /// The nodes that refuse a workload for the same reason, with the first line and the longest duration.
 struct LockoutGroup {
-    line: u32,
+    line: LineNumber,
     lasted_us: u64,
     nodes: Vec<String>,
 }
 
 /// Returns what prevents a client with this login from using a node; `None` if the node cannot be probed now.
-fn barriers(world: &World, node: u32, login: &Login, known_port: Option<u16>) -> Option<Vec<Barrier>> {
+fn barriers(world: &World, node: NodeId, login: &Login, known_port: Option<u16>) -> Option<Vec<Barrier>> {
     let name = world.name_of_host(node);
     let server = world.node_at(node);
     let auth = if login.user.is_empty() && !login.is_empty() {
@@ -143,7 +143,7 @@ impl Rehearsal {
     }
 
     /// Returns the barriers of all nodes that a workload can use.
-    fn barriers_of(&self, name: &str, login: &Login) -> Vec<(u32, Barrier)> {
+    fn barriers_of(&self, name: &str, login: &Login) -> Vec<(NodeId, Barrier)> {
         let world = &self.world;
         let mut found = Vec::new();
         let seeds = world.workload_seeds(name).unwrap_or_default();

@@ -7,8 +7,8 @@
 use crate::observed::commands::Migration;
 use crate::rehearsal::Rehearsal;
 use crate::words::clipped;
-use vitrine_data::Level;
 use vitrine_data::runbook::Topic;
+use vitrine_data::{Level, NodeId};
 
 /// What precedes the reason in the log line of a failed migration.
 const FAILED: &str = "State: failed, Message: ";
@@ -30,14 +30,14 @@ fn slot_ranges(words: &[&str]) -> Vec<(u16, u16)> {
 
 impl Rehearsal {
     /// Makes the check incomplete if the node has several databases.
-    fn doubt_databases(&mut self, node: u32, why: &str) {
+    fn doubt_databases(&mut self, node: NodeId, why: &str) {
         if self.world.node_at(node).is_some_and(|server| server.cluster_databases() > 1) {
             self.mark_unchecked(&format!("With `cluster-databases` above 1, {why}"));
         }
     }
 
     /// Records an accepted command if it starts or cancels migrations. `words` must be lowercase.
-    pub(super) fn record_migration(&mut self, node: u32, words: &[&str]) {
+    pub(super) fn record_migration(&mut self, node: NodeId, words: &[&str]) {
         match words {
             ["cluster", "getkeysinslot", ..] => self.doubt_databases(node, KEY_BY_KEY_CAVEAT),
             ["cluster", "migrateslots", ..] => self.doubt_databases(node, ATOMIC_CAVEAT),
@@ -84,7 +84,7 @@ impl Rehearsal {
     }
 
     /// Returns why a node's last migration failed, as a sentence with a leading space; empty if its log does not say.
-    fn migration_failure(&self, node: u32) -> String {
+    fn migration_failure(&self, node: NodeId) -> String {
         let name = self.name(node);
         let lines = self.world.log_after(&name, 0).filter(|it| it.at_us >= self.start_us);
         let why = lines.filter_map(|it| it.text.split_once(FAILED)).last();

@@ -49,8 +49,8 @@ use crate::observed::node_state::{NodeState, SLOTS, served_slots};
 use crate::observed::recovery::Recovery;
 use crate::rehearsal::Rehearsal;
 use vitrine_core::sim::language::show_name;
-use vitrine_data::SECOND_US;
 use vitrine_data::runbook::Clients;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_shell::Run;
 
 /// Returns whether a running data node is still loading, syncing, or waiting for the cluster to come up.
@@ -119,7 +119,7 @@ impl Rehearsal {
             let is_forming =
                 self.judge.initial.is_empty() && vitrine_files::readiness::is_forming(&self.world);
             // Sentinels demote a replaced master only some seconds after it answers again.
-            let is_replaced = |(node, state): (u32, &NodeState)| {
+            let is_replaced = |(node, state): (NodeId, &NodeState)| {
                 state.is_running()
                     && state.is_master()
                     && self.world.named_master(node).is_some_and(|named| named != node)

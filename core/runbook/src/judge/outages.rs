@@ -9,7 +9,7 @@ use crate::observed::commands::SlowCommand;
 use crate::rehearsal::Rehearsal;
 use crate::words::time;
 use std::ops::Range;
-use vitrine_data::runbook::LONG_WAIT_US;
+use vitrine_data::runbook::{LONG_WAIT_US, LineNumber};
 use vitrine_files::word_list::is_in;
 
 /// Commands that can block a server for long, and the alternative.
@@ -67,13 +67,13 @@ impl Rehearsal {
 
     /// Returns the runbook line of the slow command that ran at this time. A command that only reads is not
     /// recorded as a step, so the steps cannot tell.
-    pub(super) fn slow_line_at(&self, at_us: u64) -> Option<u32> {
+    pub(super) fn slow_line_at(&self, at_us: u64) -> Option<LineNumber> {
         self.judge.slow_commands.iter().rfind(|it| it.span_us.contains(&at_us)).map(|it| it.line)
     }
 
     /// Returns the advice for an outage that `line` caused at `began_us`. `error` is the clients' most
     /// frequent error.
-    pub(super) fn advice_on_outage(&self, line: u32, began_us: u64, error: Option<&str>) -> String {
+    pub(super) fn advice_on_outage(&self, line: LineNumber, began_us: u64, error: Option<&str>) -> String {
         let is_near = |span: &Range<u64>| span.start <= began_us + LONG_WAIT_US && began_us < span.end;
         let slow = self.judge.slow_commands.iter().find(|it| it.line == line && is_near(&it.span_us));
         let has_stopped = self.judge.causes.keys().any(|(_, aspect)| *aspect == Aspect::Process);

@@ -14,8 +14,8 @@ use crate::rehearsal::Rehearsal;
 use crate::words::{count, names, verb};
 use vitrine_core::sim::Life;
 use vitrine_core::sim::kubernetes::Kind;
-use vitrine_data::Level;
 use vitrine_data::runbook::Topic;
+use vitrine_data::{Level, NodeId};
 
 /// Below this number of keys, a smaller count after a restart proves nothing.
 const KEYS_MIN: u64 = 10;
@@ -23,14 +23,14 @@ const KEYS_MIN: u64 = 10;
 impl Rehearsal {
     /// Reports a pod that is stopped while the other pods of its shard are still down. `judge.nodes` still holds the
     /// previous observation.
-    pub(super) fn compare_shard(&mut self, node: u32, before: &NodeState, now: &NodeState) {
+    pub(super) fn compare_shard(&mut self, node: NodeId, before: &NodeState, now: &NodeState) {
         let is_meant_to_run = self.world.workload_of(node).is_some_and(|it| it.0.replicas > 0);
         if !is_meant_to_run || !before.is_ready || now.is_running() {
             return;
         }
 
         let shard =
-            |member: u32, state: &NodeState| state.master.filter(|_| state.is_replica).unwrap_or(member);
+            |member: NodeId, state: &NodeState| state.master.filter(|_| state.is_replica).unwrap_or(member);
         let other_nodes = (0..)
             .zip(&self.judge.nodes)
             .filter(|&(member, _)| member != node && !self.world.is_removed(member));
@@ -38,7 +38,7 @@ impl Rehearsal {
             .filter(|(member, it)| it.is_data_node && shard(*member, it) == shard(node, before))
             .collect();
 
-        let was_stopped = |member: u32| self.judge.cause(member, Aspect::Process) > 0;
+        let was_stopped = |member: NodeId| self.judge.cause(member, Aspect::Process) > 0;
         if peers.iter().any(|it| was_stopped(it.0)) && peers.iter().all(|it| !it.1.is_ready) {
             let others: Vec<String> = peers.iter().map(|it| it.1.name.clone()).collect();
             let text = format!(
@@ -54,10 +54,10 @@ impl Rehearsal {
     }
 
     /// Reports a master that has started without its keys, and that no replica has replaced.
-    pub(super) fn compare_keys(&mut self, node: u32, before: &NodeState, now: &NodeState) {
+    pub(super) fn compare_keys(&mut self, node: NodeId, before: &NodeState, now: &NodeState) {
         let is_back = now.is_ready && (!before.is_ready || before.starts != now.starts);
         let is_successor =
-            |(&successor, &master): (&u32, &u32)| master == node && !self.judge.is_replica(successor);
+            |(&successor, &master): (&NodeId, &NodeId)| master == node && !self.judge.is_replica(successor);
         if !self.world.is_pod(node)
             || !is_back
             || !before.is_master()
@@ -80,7 +80,7 @@ impl Rehearsal {
     }
 
     /// Returns true if a node is down because of a pod that [`Rehearsal::judge_pods`] reports.
-    pub(super) fn has_unready_pod(&self, node: u32) -> bool {
+    pub(super) fn has_unready_pod(&self, node: NodeId) -> bool {
         self.world.pod_of(node).is_some_and(|pod| is_unready(&pod))
     }
 

@@ -14,7 +14,7 @@ use vitrine_core::sim::Target;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::world::World;
 use vitrine_data::runbook::Topic;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_shell::Run;
 
 /// What the name of an ACL user begins with among the settings.
@@ -25,7 +25,7 @@ pub const ADVICE: &str = "Put it into the manifest too. `CONFIG REWRITE` and `AC
                           PersistentVolumeClaim, and the start script keeps it.";
 
 /// Returns the value of a directive, or the rules of a user, on a running server.
-pub fn value_of(world: &World, node: u32, name: &str) -> Option<String> {
+pub fn value_of(world: &World, node: NodeId, name: &str) -> Option<String> {
     let server = world.node_at(node)?;
     match name.strip_prefix(USER) {
         Some(user) => {
@@ -43,7 +43,7 @@ pub fn value_of(world: &World, node: u32, name: &str) -> Option<String> {
 
 impl Rehearsal {
     /// Returns a copy of the world in which a node's next pod has started its server; `None` if it does not.
-    pub async fn with_next_pod(&mut self, node: u32) -> Run<Option<World>> {
+    pub async fn with_next_pod(&mut self, node: NodeId) -> Run<Option<World>> {
         let Some(pod) = self.world.pod_of(node) else { return Ok(None) };
         let mut copy = self.experiment.clone();
         let world = &mut copy.world;
@@ -76,7 +76,7 @@ impl Rehearsal {
             .into_iter()
             .partition(|(setting, _)| self.world.is_pod(setting.node));
         self.judge.settings = others;
-        for node in pod_settings.keys().map(|setting| setting.node).collect::<OrdSet<u32>>() {
+        for node in pod_settings.keys().map(|setting| setting.node).collect::<OrdSet<NodeId>>() {
             if self.world.node_at(node).is_none() {
                 continue;
             }

@@ -16,7 +16,7 @@ use vitrine_core::sim::kubernetes::{Kind, PodStatus};
 use vitrine_core::sim::model::{Gap, Observation, PodChange};
 use vitrine_core::sim::world::World;
 use vitrine_data::runbook::Topic;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_files::release::Release;
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::Workload;
@@ -238,7 +238,7 @@ impl Rehearsal {
     }
 
     /// Treats a node's new image as an upgrade or a downgrade.
-    fn track_image(&mut self, node: u32, image: &str, workload: &str) {
+    fn track_image(&mut self, node: NodeId, image: &str, workload: &str) {
         if self.judge.pods.images.get(&node).is_some_and(|known| known == image) {
             return;
         }

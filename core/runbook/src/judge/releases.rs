@@ -13,8 +13,8 @@ use crate::rehearsal::Rehearsal;
 use vitrine_core::command_table::{Resolved, flags, resolve_any};
 use vitrine_core::sim::model::NodeSpec;
 use vitrine_core::version::Version;
-use vitrine_data::Level;
 use vitrine_data::runbook::{Finding, Topic};
+use vitrine_data::{Level, NodeId};
 use vitrine_files::release::Release;
 
 /// What a replica logs after a full sync.
@@ -38,19 +38,19 @@ impl Rehearsal {
     }
 
     /// Returns the real release of a node that is simulated as `version`.
-    pub fn release_of(&self, node: u32, version: Version) -> Release {
+    pub fn release_of(&self, node: NodeId, version: Version) -> Release {
         let named = self.judge.releases.by_node.get(&node).copied();
         named.filter(|it| it.version() == version).unwrap_or_else(|| Release::of_version(version))
     }
 
     /// Records the release that a node's image names.
-    pub(super) fn name_release(&mut self, node: u32, release: Option<Release>) {
+    pub(super) fn name_release(&mut self, node: NodeId, release: Option<Release>) {
         self.judge.releases.by_node.remove(&node);
         self.judge.releases.by_node.extend(release.map(|release| (node, release)));
     }
 
     /// Records that a node changes from `old` to `new`, and returns the version to simulate from now on.
-    pub fn change_release(&mut self, node: u32, old: Release, new: Release) -> Version {
+    pub fn change_release(&mut self, node: NodeId, old: Release, new: Release) -> Version {
         let has_data = self.world.program_of(node).is_some_and(|kind| kind.holds_data());
         let really_loads_files = new.reads(old);
         if has_data && really_loads_files != new.reads_when_simulated(old) {
@@ -84,12 +84,12 @@ impl Rehearsal {
         new.version()
     }
 
-    pub fn running_release(&self, node: u32) -> Release {
+    pub fn running_release(&self, node: NodeId) -> Release {
         self.release_of(node, self.world.version_of(&self.name(node)).unwrap_or_default())
     }
 
     /// Replaces the simulated version in the output of `INFO` by the node's real release.
-    pub fn with_release(&self, node: u32, info: &str) -> String {
+    pub fn with_release(&self, node: NodeId, info: &str) -> String {
         let release = self.running_release(node);
         let version = release.version();
         let line = |product: &str, number: &str| format!("{}_version:{number}", product.to_ascii_lowercase());
@@ -101,7 +101,7 @@ impl Rehearsal {
     }
 
     /// Makes the check incomplete if `missing` names a command or directive that the real release may lack.
-    fn report_missing(&mut self, node: u32, release: Release, missing: Option<String>) {
+    fn report_missing(&mut self, node: NodeId, release: Release, missing: Option<String>) {
         let Some(missing) = missing else { return };
         let text = format!(
             "{release} on {NODE_NAMES} may lack `{missing}`, which the simulated {} accepts.",
@@ -114,14 +114,14 @@ impl Rehearsal {
     }
 
     /// Reports a command that is newer than a node's real release. `words` must be lowercase.
-    pub fn check_command(&mut self, node: u32, words: &[&str]) {
+    pub fn check_command(&mut self, node: NodeId, words: &[&str]) {
         let release = self.running_release(node);
         self.report_missing(node, release, release.missing_in_command(words));
     }
 
     /// Does the same for the node that executed a command, after any redirects. A write also reaches its
     /// replicas and theirs, which skip a command that they lack.
-    pub fn check_executed(&mut self, node: u32, words: &[&str]) {
+    pub fn check_executed(&mut self, node: NodeId, words: &[&str]) {
         self.check_command(node, words);
         let command = resolve_any(words[0].as_bytes(), words.get(1).map(|it| it.as_bytes()));
         if !matches!(command, Resolved::Command(it) if it.has(flags::WRITE)) {
@@ -133,7 +133,7 @@ impl Rehearsal {
             let release = self.running_release(replica);
             let Some(missing) = release.missing_in_command(words) else { continue };
             // A stopped replica gets the write from the backlog.
-            let master_of = |&at: &u32| match self.world.node_at(at) {
+            let master_of = |&at: &NodeId| match self.world.node_at(at) {
                 Some(_) => self.world.master_followed_by(at),
                 None => self.judge.node(at)?.master,
             };
@@ -151,7 +151,7 @@ impl Rehearsal {
 
     /// Before a node starts, reports a directive that its real release lacks. This applies only if the runbook
     /// has changed the node's release or configuration.
-    pub fn check_directives(&mut self, node: u32) {
+    pub fn check_directives(&mut self, node: NodeId) {
         if self.judge.releases.changes.contains_key(&node) || self.judge.edits.contains_key(&node) {
             let conf = self.world.conf_on_disk(node);
             let release = self.release_of(node, self.world.installed_version(node).unwrap_or_default());
@@ -162,8 +162,8 @@ impl Rehearsal {
     /// Returns a milder finding if a replica's rejection of `command` would lose no write on real servers.
     pub(super) fn harmless_rejection(
         &self,
-        node: u32,
-        master: Option<u32>,
+        node: NodeId,
+        master: Option<NodeId>,
         command: &str,
     ) -> Option<Finding> {
         let name = self.name(node);
@@ -200,7 +200,7 @@ impl Rehearsal {
     }
 
     /// Reports a replica whose full syncs work only in the simulator.
-    pub(super) fn hidden_sync_problem(&self, node: u32) -> Option<Finding> {
+    pub(super) fn hidden_sync_problem(&self, node: NodeId) -> Option<Finding> {
         let replica = self.judge.node(node).filter(|it| it.is_replica && it.is_running())?;
         let master_node = replica.master?;
         let master = self.judge.node(master_node)?;
@@ -226,7 +226,7 @@ impl Rehearsal {
             return;
         }
 
-        for node in 0..self.judge.nodes.len() as u32 {
+        for node in self.judge.node_ids() {
             let Some(finding) = self.hidden_sync_problem(node) else { continue };
             let name = self.name(node);
             let has_synced =

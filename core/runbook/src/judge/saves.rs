@@ -9,13 +9,15 @@ use crate::rehearsal::Rehearsal;
 use vitrine_collections::OrdSet;
 use vitrine_core::persist::aof::AofState;
 use vitrine_core::sim::size::SizeTask;
+use vitrine_data::NodeId;
+use vitrine_data::runbook::LineNumber;
 
 /// The maximum number of sleeps skipped before the first poll. A loop may be waiting for something else.
 const EARLY_SKIPS_MAX: u32 = 100;
 
 impl Rehearsal {
     /// Records that a node has accepted a command, which may start a save. `words` must be lowercase.
-    pub(super) fn track_save(&mut self, node: u32, words: &[&str]) {
+    pub(super) fn track_save(&mut self, node: NodeId, words: &[&str]) {
         self.journal.has_background_save |= matches!(words, ["bgsave" | "bgrewriteaof", ..]);
         self.journal.saved.extend(matches!(words, ["save" | "bgsave", ..]).then_some(node));
         let Some(server) = self.world.node_at(node).filter(|it| it.snapshot_running()) else { return };
@@ -37,7 +39,7 @@ impl Rehearsal {
     }
 
     /// Records a command that starts a task or reads its status. `words` must be lowercase.
-    pub fn track_poll(&mut self, node: u32, words: &[&str], is_tested: bool) {
+    pub fn track_poll(&mut self, node: NodeId, words: &[&str], is_tested: bool) {
         let saves = &mut self.judge.saves;
         match words {
             [name @ ("bgsave" | "bgrewriteaof"), ..] => {
@@ -65,7 +67,7 @@ impl Rehearsal {
     }
 
     /// Returns whether the runbook has polled the status of its last request for this task.
-    pub fn is_polled(&self, node: u32, task: SizeTask) -> bool {
+    pub fn is_polled(&self, node: NodeId, task: SizeTask) -> bool {
         let mut requests = self.judge.saves.requests.iter();
         requests.any(|it| it.node == node && it.task == task && it.attention == Attention::Polled)
     }
@@ -87,7 +89,7 @@ impl Rehearsal {
     }
 
     /// Returns the line that started a node's save or rewrite, if that is still running.
-    pub fn unfinished_line(&mut self, node: u32, task: SizeTask) -> Option<u32> {
+    pub fn unfinished_line(&mut self, node: NodeId, task: SizeTask) -> Option<LineNumber> {
         self.judge.saves.poll(&self.experiment.world);
         self.judge.saves.unfinished.iter().find(|it| it.node == node && it.task == task).map(|it| it.line)
     }

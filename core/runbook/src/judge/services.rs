@@ -10,8 +10,8 @@ use crate::observed::node_state::NodeState;
 use crate::observed::pods::{Entrance, Reach};
 use crate::rehearsal::Rehearsal;
 use crate::words::{names, time};
-use vitrine_data::Level;
 use vitrine_data::runbook::{LONG_WAIT_US, Topic};
+use vitrine_data::{Level, NodeId};
 use vitrine_lab::health::pods::is_in_service;
 
 const CHECK_ENDPOINTS: &str = "Open connections hide this until they end. Compare the Service's `selector` and `targetPort` \
@@ -27,7 +27,7 @@ impl Rehearsal {
         for (ip, target) in self.world.pod_endpoints(None, service, port.unwrap_or(0)).unwrap_or_default() {
             let listeners =
                 entries.iter().filter(|it| it.1.ip == ip && (port.is_none() || it.1.port == target));
-            let listeners: Vec<u32> = listeners.map(|it| it.0).collect();
+            let listeners: Vec<NodeId> = listeners.map(|it| it.0).collect();
             reach.dead_port = reach.dead_port.or(port.and(listeners.is_empty().then_some(target)));
             reach.nodes.extend(listeners);
         }
@@ -71,7 +71,7 @@ impl Rehearsal {
         let pods = self.world.pods();
         let selected: Vec<_> = pods.iter().filter(|pod| service.selects(&pod.labels)).collect();
         let listed = || names(&now.nodes.iter().map(|&node| self.name(node)).collect::<Vec<_>>());
-        let is_up = |node: &u32| self.world.pod_of(*node).is_some_and(|pod| is_in_service(&pod));
+        let is_up = |node: &NodeId| self.world.pod_of(*node).is_some_and(|pod| is_in_service(&pod));
         let is_serving = |state: &NodeState| state.is_ready && state.is_master();
         let has_sentinels = self.world.sentinels().next().is_some();
 

@@ -16,7 +16,7 @@ use vitrine_core::sim::Life;
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::version::{Behavior, Version};
 use vitrine_data::runbook::{Finding, Topic};
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 
 /// How soon a replica must take over from a master that exits, in virtual microseconds. A failover that first has to
 /// detect the failure takes longer.
@@ -65,8 +65,9 @@ impl Rehearsal {
         }
 
         for handover in std::mem::take(&mut self.judge.handovers) {
-            let is_successor =
-                |(&node, &master): (&u32, &u32)| master == handover.master && !self.judge.is_replica(node);
+            let is_successor = |(&node, &master): (&NodeId, &NodeId)| {
+                master == handover.master && !self.judge.is_replica(node)
+            };
             if self.judge.former_masters.iter().any(is_successor) {
                 continue;
             }
@@ -81,7 +82,7 @@ impl Rehearsal {
     /// Reports a master that was stopped, unless it promotes a replica as it exits. `life` is its state now.
     pub(super) fn report_unless_handed_over(
         &mut self,
-        node: u32,
+        node: NodeId,
         master: &NodeState,
         life: &Life,
         mut finding: Finding,
@@ -96,7 +97,7 @@ impl Rehearsal {
     }
 
     /// Reports a replica that cannot load its master's full sync.
-    pub(super) fn old_replica_problem(&self, node: u32, replica: &NodeState) -> Option<Finding> {
+    pub(super) fn old_replica_problem(&self, node: NodeId, replica: &NodeState) -> Option<Finding> {
         let master_node = replica.master.filter(|_| replica.is_replica)?;
         let master = self.judge.node(master_node).filter(|it| !can_sync(it.version, replica.version))?;
         let (level, result) = if replica.in_sync {
@@ -116,7 +117,7 @@ impl Rehearsal {
     }
 
     /// Reports a replica that has skipped a command of its master.
-    pub(super) fn compare_rejections(&mut self, node: u32, before: &NodeState, now: &NodeState) {
+    pub(super) fn compare_rejections(&mut self, node: NodeId, before: &NodeState, now: &NodeState) {
         let earlier = if before.starts == now.starts { before.rejected } else { 0 };
         let Some(server) = self.world.node_at(node).filter(|_| now.rejected > earlier) else { return };
         if let Some(finding) = self.harmless_rejection(node, now.master, server.rejected_from_master().1) {
@@ -141,7 +142,7 @@ impl Rehearsal {
     }
 
     /// Returns the finding for a failed command that only other versions have.
-    pub fn foreign_command(&self, node: u32, words: &[&str]) -> Option<Finding> {
+    pub fn foreign_command(&self, node: NodeId, words: &[&str]) -> Option<Finding> {
         let name = self.name(node);
         let version = self.world.version_of(&name).filter(|&version| !accepts(version, words))?;
         let others: Vec<Version> =

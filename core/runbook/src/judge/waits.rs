@@ -13,7 +13,7 @@ use crate::rehearsal::Rehearsal;
 use crate::words::time;
 use vitrine_core::sim::size::SizeTask;
 use vitrine_data::runbook::Topic;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_lab::scale;
 
 /// The most that work can add to the check's time limit, in virtual microseconds.
@@ -21,16 +21,16 @@ const EXTRA_US_MAX: u64 = 5 * 3600 * SECOND_US;
 
 impl Rehearsal {
     /// Returns whether a node loads, syncs, or saves at the runbook's request.
-    fn is_at_work(&self, node: u32) -> bool {
+    fn is_at_work(&self, node: NodeId) -> bool {
         scale::is_catching_up(&self.world, node) || self.is_saving(node)
     }
 
-    pub fn first_at_work(&self) -> Option<u32> {
-        (0..self.judge.nodes.len() as u32).find(|&node| self.is_at_work(node))
+    pub fn first_at_work(&self) -> Option<NodeId> {
+        self.judge.node_ids().find(|&node| self.is_at_work(node))
     }
 
     /// Describes a replica's full sync that keeps restarting, and returns the remedy.
-    pub fn sync_loop(&self, replica: u32) -> Option<(String, &'static str)> {
+    pub fn sync_loop(&self, replica: NodeId) -> Option<(String, &'static str)> {
         let (text, count) = scale::overflow(&self.world, self.world.master_followed_by(replica)?)?;
         let is_down = !self.world.node_at(replica)?.replication().link_up();
         let advice =
@@ -40,18 +40,17 @@ impl Rehearsal {
 
     /// Returns the first [`Self::sync_loop`] of any replica.
     pub fn any_sync_loop(&self) -> Option<(String, &'static str)> {
-        (0..self.judge.nodes.len() as u32).find_map(|node| self.sync_loop(node))
+        self.judge.node_ids().find_map(|node| self.sync_loop(node))
     }
 
     /// Returns whether a node saves declared data at the runbook's request.
-    pub fn is_saving(&self, node: u32) -> bool {
+    pub fn is_saving(&self, node: NodeId) -> bool {
         self.judge.waits.scale.bytes > 0 && self.judge.saves.has(node)
     }
 
     /// Returns a node that still saves or evicts because of the runbook.
-    pub(super) fn first_unfinished(&self) -> Option<u32> {
-        (0..self.judge.nodes.len() as u32)
-            .find(|&node| self.is_saving(node) || self.judge.evictions.is_running(node))
+    pub(super) fn first_unfinished(&self) -> Option<NodeId> {
+        self.judge.node_ids().find(|&node| self.is_saving(node) || self.judge.evictions.is_running(node))
     }
 
     /// Reports work that was still running when the check ended, unless another finding explains it.
@@ -99,7 +98,7 @@ impl Rehearsal {
 
     /// Reports a server that lacks its declared data before the first line, so that its work takes no time.
     pub(super) fn report_missing_data(&mut self) {
-        for node in 0..self.judge.nodes.len() as u32 {
+        for node in self.judge.node_ids() {
             let world = &self.world;
             let name = self.name(node);
             let has_lost = scale::has_lost_its_data(world, node);
@@ -121,7 +120,7 @@ impl Rehearsal {
 
     /// Reports each OOM kill and failed fork.
     pub(super) fn track_memory(&mut self) {
-        for node in 0..self.judge.nodes.len() as u32 {
+        for node in self.judge.node_ids() {
             let event = self.world.memory_view(self.world.name_of_host(node)).and_then(|view| view.last);
             let Some(event) = event.filter(|it| it.at_us > self.start_us) else { continue };
             if self.judge.waits.memory_us.insert(node, event.at_us).is_none() {
@@ -151,7 +150,7 @@ impl Rehearsal {
     }
 
     /// Returns a sentence on what a node is still doing, and advice on how to wait for it.
-    fn describe_work(&self, node: u32) -> (String, String) {
+    fn describe_work(&self, node: NodeId) -> (String, String) {
         let name = self.name(node);
         let scale = self.judge.waits.scale;
         let task = self.world.size_view(&name).and_then(|view| view.progress).map(|it| it.task);

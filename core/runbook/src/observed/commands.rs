@@ -4,7 +4,8 @@
 use crate::dataset::Dataset;
 use crate::words::ranges;
 use std::ops::Range;
-use vitrine_data::runbook::Finding;
+use vitrine_data::NodeId;
+use vitrine_data::runbook::{Finding, LineNumber};
 
 /// A command that is running, and the data before it.
 pub struct PendingWrite {
@@ -19,7 +20,7 @@ pub struct PendingWrite {
 
 /// A slow command of the runbook.
 pub struct SlowCommand {
-    pub line: u32,
+    pub line: LineNumber,
     pub name: String,
     pub advice: &'static str,
     /// When it ran, in virtual microseconds. The end is `u64::MAX` until it returns.
@@ -28,7 +29,7 @@ pub struct SlowCommand {
 
 /// A master that has exited cleanly, and may have told a replica to take over.
 pub struct Handover {
-    pub master: u32,
+    pub master: NodeId,
     pub at_us: u64,
     /// What to report if no replica does.
     pub finding: Finding,
@@ -36,9 +37,9 @@ pub struct Handover {
 
 /// A migration that the runbook has started.
 pub struct Migration {
-    pub line: u32,
+    pub line: LineNumber,
     /// The node that accepted the command.
-    pub node: u32,
+    pub node: NodeId,
     /// The ID of the node that should get the slots.
     pub target: String,
     /// The first and the last slot of each range.

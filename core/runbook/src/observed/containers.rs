@@ -4,13 +4,14 @@
 
 use crate::journal::Moment;
 use vitrine_collections::OrdMap;
+use vitrine_data::NodeId;
 
 #[derive(Default)]
 pub struct Containers {
     /// The password of each node's health check: its `requirepass` when it was first probed.
-    pub passwords: OrdMap<u32, Option<Vec<u8>>>,
+    pub passwords: OrdMap<NodeId, Option<Vec<u8>>>,
     /// The time and the line of the step since which a node rejects its health check.
-    pub rejections: OrdMap<u32, Moment>,
+    pub rejections: OrdMap<NodeId, Moment>,
     /// The time and the line of the step since which a node is down, if Sentinels look up its name.
-    pub stops: OrdMap<u32, Moment>,
+    pub stops: OrdMap<NodeId, Moment>,
 }

@@ -6,11 +6,13 @@
 
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
+use vitrine_data::runbook::LineNumber;
+use vitrine_data::{NodeId, node_ids};
 
 /// What a master has evicted since the first line.
 pub struct Eviction {
     /// The step after which it began.
-    pub line: u32,
+    pub line: LineNumber,
     /// How many keys the master had then, and how many are gone.
     pub had: u64,
     pub evicted: u64,
@@ -22,13 +24,13 @@ pub struct Eviction {
 /// The evictions of a run.
 #[derive(Default)]
 pub struct Evictions {
-    pub by_node: OrdMap<u32, Eviction>,
+    pub by_node: OrdMap<NodeId, Eviction>,
     /// The `maxmemory` of each node that was already evicting before the first line.
-    pub inherited: OrdMap<u32, u64>,
+    pub inherited: OrdMap<NodeId, u64>,
 }
 
 /// Returns the `maxmemory` of a master that is evicting declared data to get below it.
-pub fn exceeded_limit(world: &World, node: u32) -> Option<u64> {
+pub fn exceeded_limit(world: &World, node: NodeId) -> Option<u64> {
     let server = world.node_at(node).filter(|server| !server.is_replica() && !server.loading())?;
     let config = server.config();
     // Declared keys have no TTL, so the other policies evict none of them.
@@ -42,13 +44,13 @@ pub fn exceeded_limit(world: &World, node: u32) -> Option<u64> {
 impl Evictions {
     /// Takes the baseline.
     pub fn of(world: &World) -> Evictions {
-        let nodes = 0..world.setup().nodes.len() as u32;
+        let nodes = node_ids(world);
         let inherited = nodes.filter_map(|node| Some((node, exceeded_limit(world, node)?))).collect();
         Evictions { inherited, ..Evictions::default() }
     }
 
     /// Returns whether a node is evicting because of the runbook.
-    pub fn is_running(&self, node: u32) -> bool {
+    pub fn is_running(&self, node: NodeId) -> bool {
         self.by_node.get(&node).is_some_and(|it| it.is_running)
     }
 }

@@ -8,7 +8,9 @@ use crate::variation::PEAK;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_data::login::Login;
+use vitrine_data::runbook::LineNumber;
 
 /// Why a node would refuse a new connection.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,7 +28,7 @@ pub enum Barrier {
 pub struct Blockage {
     pub workload: String,
     pub barrier: Barrier,
-    pub node: u32,
+    pub node: NodeId,
 }
 
 /// What the actions since the last probe may have done.
@@ -39,7 +41,7 @@ pub struct LoginActivity {
 /// The history of one [`Blockage`].
 pub struct Lockout {
     /// The runbook line that caused it.
-    pub line: u32,
+    pub line: LineNumber,
     pub is_active: bool,
     /// How long it has lasted while its workload ran, in virtual microseconds.
     pub lasted_us: u64,

@@ -30,8 +30,8 @@ use vitrine_collections::OrdMap;
 use vitrine_core::sim::model::Gap;
 use vitrine_core::sim::world::World;
 use vitrine_core::version::Version;
-use vitrine_data::SECOND_US;
-use vitrine_data::runbook::{Finding, LONG_WAIT_US};
+use vitrine_data::runbook::{Finding, LONG_WAIT_US, LineNumber};
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_lab::outage::OutageMeter;
 use waits::Waits;
 
@@ -48,8 +48,8 @@ pub enum Aspect {
 
 /// A node whose ID has changed.
 pub struct NewId {
-    pub node: u32,
-    pub line: u32,
+    pub node: NodeId,
+    pub line: LineNumber,
     pub old: String,
     /// It started without its nodes.conf. Otherwise it was reset.
     pub is_restarted: bool,
@@ -57,15 +57,15 @@ pub struct NewId {
 
 /// The `CLUSTER FORGET` commands for one ID.
 pub struct Forget {
-    pub line: u32,
+    pub line: LineNumber,
     /// The nodes that accepted one, each with the virtual time.
-    pub accepted_at: OrdMap<u32, u64>,
+    pub accepted_at: OrdMap<NodeId, u64>,
 }
 
 /// A failover that a replica has accepted.
 pub struct Failover {
-    pub node: u32,
-    pub line: u32,
+    pub node: NodeId,
+    pub line: LineNumber,
     pub at_us: u64,
     /// The last known reason why the failover cannot complete.
     pub obstacle: Option<String>,
@@ -74,9 +74,9 @@ pub struct Failover {
 /// A count of a node, such as that of its slots, during one line.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Counter {
-    pub line: u32,
+    pub line: LineNumber,
     pub aspect: Aspect,
-    pub node: u32,
+    pub node: NodeId,
 }
 
 /// The first and the last value of a [`Counter`].
@@ -94,13 +94,13 @@ pub struct Promotion {
 /// A directive or an ACL user of a node.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Setting {
-    pub node: u32,
+    pub node: NodeId,
     pub name: String,
 }
 
 /// The value that a line has given to a [`Setting`].
 pub struct Assignment {
-    pub line: u32,
+    pub line: LineNumber,
     pub value: String,
 }
 
@@ -116,7 +116,7 @@ pub struct Judge {
     /// The problems that existed before the first line.
     pub initial_problems: Vec<Problem>,
     /// The slots that were open before the first line.
-    pub initial_open_slots: OrdMap<u16, Vec<u32>>,
+    pub initial_open_slots: OrdMap<u16, Vec<NodeId>>,
     pub containers: Containers,
     pub pods: Pods,
     pub pending_write: Option<PendingWrite>,
@@ -126,7 +126,7 @@ pub struct Judge {
     pub evictions: Evictions,
     pub slow_commands: Vec<SlowCommand>,
     /// The line that last changed each aspect of each node.
-    pub causes: OrdMap<(u32, Aspect), u32>,
+    pub causes: OrdMap<(NodeId, Aspect), LineNumber>,
     pub counts: OrdMap<Counter, CountChange>,
     pub new_ids: Vec<NewId>,
     /// By the ID that was forgotten.
@@ -139,14 +139,14 @@ pub struct Judge {
     /// The versions that nodes have run since the first line.
     pub versions: Vec<Version>,
     /// Failovers that did not happen, by node. They are downgraded to warnings if a later attempt succeeds.
-    pub failed_failovers: Vec<(u32, Finding)>,
+    pub failed_failovers: Vec<(NodeId, Finding)>,
     pub promotions: Vec<Promotion>,
     /// The previous master of each promoted replica.
-    pub former_masters: OrdMap<u32, u32>,
+    pub former_masters: OrdMap<NodeId, NodeId>,
     /// When the last `CLIENT PAUSE` began and ends, in virtual microseconds.
     pub pause: std::ops::Range<u64>,
     /// For each node, when its longest `CLIENT PAUSE` ends, in virtual microseconds, and the line that sent it.
-    pub pause_ends: OrdMap<u32, Moment>,
+    pub pause_ends: OrdMap<NodeId, Moment>,
     /// The pauses during which the runbook asked for a failover.
     pub failover_pauses: Vec<std::ops::Range<u64>>,
     /// One of them began a second or more before its failover.
@@ -154,9 +154,9 @@ pub struct Judge {
     /// Directives changed at runtime.
     pub settings: OrdMap<Setting, Assignment>,
     /// The line that last wrote the redis.conf of each node.
-    pub edits: OrdMap<u32, u32>,
+    pub edits: OrdMap<NodeId, LineNumber>,
     /// Up to when a restore is meant to discard the writes of each node, in virtual microseconds.
-    pub restores: OrdMap<u32, u64>,
+    pub restores: OrdMap<NodeId, u64>,
     /// The name of a workload that ran before the first line.
     pub load: String,
     /// The outages by line: first the runbook's, then those of clients that still fail as before the first line.
@@ -165,6 +165,11 @@ pub struct Judge {
 }
 
 impl Judge {
+    /// Returns the nodes of the last observation.
+    pub fn node_ids(&self) -> std::ops::Range<NodeId> {
+        0..self.nodes.len() as NodeId
+    }
+
     /// Returns the judge of a run. The caller reports the gaps that the world already has.
     pub fn of(world: &World) -> Judge {
         let meters = [(); 2].map(|()| OutageMeter::new(LONG_WAIT_US - 1, SECOND_US));
@@ -173,17 +178,17 @@ impl Judge {
         judge
     }
 
-    pub fn node(&self, node: u32) -> Option<&NodeState> {
+    pub fn node(&self, node: NodeId) -> Option<&NodeState> {
         self.nodes.get(node as usize)
     }
 
     /// Returns the line that last changed an aspect of a node; 0 if none has.
-    pub fn cause(&self, node: u32, aspect: Aspect) -> u32 {
+    pub fn cause(&self, node: NodeId, aspect: Aspect) -> u32 {
         self.causes.get(&(node, aspect)).copied().unwrap_or(0)
     }
 
     /// Returns whether a node is a replica, or was one when it last ran.
-    pub fn is_replica(&self, node: u32) -> bool {
+    pub fn is_replica(&self, node: NodeId) -> bool {
         self.node(node).is_some_and(|state| state.is_replica)
     }
 }

@@ -5,6 +5,7 @@ use vitrine_core::config::VersionedConfig;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::world::World;
 use vitrine_core::version::Version;
+use vitrine_data::NodeId;
 
 /// The state of a node. A node that is down or loading keeps its last known role and ID.
 #[derive(Clone, Debug)]
@@ -22,7 +23,7 @@ pub struct NodeState {
     /// Its cluster node ID; empty without cluster mode.
     pub id: String,
     pub is_replica: bool,
-    pub master: Option<u32>,
+    pub master: Option<NodeId>,
     /// Its link to its master is up.
     pub in_sync: bool,
     /// How many commands of its masters its process has rejected as unknown.
@@ -42,7 +43,7 @@ pub struct NodeState {
 
 impl NodeState {
     /// Reads the current state of a node; `None` if there is no such node.
-    pub fn of(world: &World, node: u32, before: Option<&NodeState>) -> Option<NodeState> {
+    pub fn of(world: &World, node: NodeId, before: Option<&NodeState>) -> Option<NodeState> {
         let entry = world.node_entry(node)?;
         let mut state = before.cloned().unwrap_or_else(|| NodeState {
             name: entry.name,

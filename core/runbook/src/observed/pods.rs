@@ -5,26 +5,31 @@
 
 use crate::journal::Moment;
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_data::NodeId;
+use vitrine_data::runbook::LineNumber;
 use vitrine_kubernetes::manifest::{Service, Value};
+
+/// Identifies a pod. Its replacement has the same name, but another UID.
+pub type PodUid = u32;
 
 #[derive(Default)]
 pub struct Pods {
     /// The stages that each pod has reached, by UID. A crash loop reaches no new one.
-    pub stages: OrdSet<(u32, Stage)>,
+    pub stages: OrdSet<(PodUid, Stage)>,
     /// When a pod last reached a new stage, in virtual microseconds.
     pub progress_us: u64,
     pub observed_us: u64,
     /// The pods at the last observation that were not being deleted, each with its workload.
-    pub living: OrdMap<u32, String>,
+    pub living: OrdMap<PodUid, String>,
     /// The pods that were not ready before the first line.
-    pub unready_before: OrdSet<u32>,
+    pub unready_before: OrdSet<PodUid>,
     pub addresses: OrdSet<String>,
     /// The image of each node's last container.
-    pub images: OrdMap<u32, String>,
+    pub images: OrdMap<NodeId, String>,
     /// The last change of each workload, by name.
     pub workloads: OrdMap<String, WorkloadChange>,
     /// The cordoned machines, each with the line that cordoned it.
-    pub cordons: OrdMap<String, u32>,
+    pub cordons: OrdMap<String, LineNumber>,
     pub data: DataChange,
     /// A kubectl command that changes something is running.
     pub is_in_step: bool,
@@ -38,7 +43,7 @@ pub struct Pods {
 pub struct WorkloadChange {
     pub revision: String,
     pub replicas: u32,
-    pub line: u32,
+    pub line: LineNumber,
 }
 
 /// The ConfigMaps and Secrets, with the time and the runbook line of their last change.
@@ -46,7 +51,7 @@ pub struct WorkloadChange {
 pub struct DataChange {
     pub objects: Vec<Value>,
     pub at_us: u64,
-    pub line: u32,
+    pub line: LineNumber,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,7 +65,7 @@ pub enum Stage {
 /// Where new connections to one port of a Service end.
 #[derive(Default)]
 pub struct Reach {
-    pub nodes: OrdSet<u32>,
+    pub nodes: OrdSet<NodeId>,
     /// A port of a pod on which no server listens.
     pub dead_port: Option<u16>,
     pub has_master: bool,

@@ -5,6 +5,7 @@
 //! (the affected nodes or slots), not by the text of its finding.
 
 use vitrine_collections::OrdSet;
+use vitrine_data::NodeId;
 use vitrine_data::runbook::Finding;
 use vitrine_files::release::Release;
 
@@ -24,7 +25,7 @@ pub enum Kind {
     OutOfSync(String),
     /// A replica's release is too old for its master. It has the master, and the releases of the replica and
     /// the master.
-    OldReplica(Option<u32>, [Release; 2]),
+    OldReplica(Option<NodeId>, [Release; 2]),
     NoReplica,
     OpenSlots,
     NoCluster,
@@ -35,11 +36,11 @@ pub enum Kind {
 /// What has a problem.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject {
-    Node(u32),
+    Node(NodeId),
     /// A node's entry for an ID.
-    Entry(u32, String),
+    Entry(NodeId, String),
     /// A slot, with the nodes on which it is open. Closing it on only one of two is a new problem.
-    Slot(u16, Vec<u32>),
+    Slot(u16, Vec<NodeId>),
 }
 
 pub struct Problem {

@@ -3,14 +3,16 @@
 //! This is state of the `judge`, which looks for harm while a runbook runs.
 
 use vitrine_collections::OrdMap;
+use vitrine_data::NodeId;
+use vitrine_data::runbook::LineNumber;
 use vitrine_files::release::Release;
 
 /// The releases that the opened files or the runbook name.
 #[derive(Default)]
 pub struct Releases {
-    pub by_node: OrdMap<u32, Release>,
+    pub by_node: OrdMap<NodeId, Release>,
     /// The line that last changed each node's release.
-    pub changes: OrdMap<u32, u32>,
+    pub changes: OrdMap<NodeId, LineNumber>,
     /// Up to when the logs were searched for full syncs, in virtual microseconds.
     pub searched_us: u64,
 }

@@ -8,7 +8,8 @@ use crate::coverage::Site;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::size::SizeTask;
-use vitrine_data::SECOND_US;
+use vitrine_data::runbook::LineNumber;
+use vitrine_data::{NodeId, SECOND_US};
 
 /// A scheduled save starts within this time after the previous child has exited, in virtual microseconds.
 const SCHEDULED_US: u64 = 2 * SECOND_US;
@@ -25,15 +26,15 @@ pub enum Attention {
 
 /// An accepted `BGSAVE` or `BGREWRITEAOF`.
 pub struct Request {
-    pub node: u32,
+    pub node: NodeId,
     pub task: SizeTask,
     pub attention: Attention,
 }
 
 /// A save or a rewrite that has not finished.
 pub struct Save {
-    pub node: u32,
-    pub line: u32,
+    pub node: NodeId,
+    pub line: LineNumber,
     pub task: SizeTask,
     /// While it is only scheduled: when the node was last seen with another child process, in virtual
     /// microseconds.
@@ -69,7 +70,7 @@ impl Save {
 
 impl Saves {
     /// Returns whether a node has an unfinished save or rewrite.
-    pub fn has(&self, node: u32) -> bool {
+    pub fn has(&self, node: NodeId) -> bool {
         self.unfinished.iter().any(|save| save.node == node)
     }
 

@@ -4,13 +4,14 @@
 //! is state of the `judge`, which looks for harm while a runbook runs.
 
 use vitrine_collections::OrdMap;
-use vitrine_data::Level;
+use vitrine_data::runbook::LineNumber;
+use vitrine_data::{Level, NodeId};
 use vitrine_lab::scale::Scale;
 
 /// A `sleep` that ended while a node was still at work.
 pub struct ShortSleep {
-    pub node: u32,
-    pub line: u32,
+    pub node: NodeId,
+    pub line: LineNumber,
     /// How long its line has slept for this work, in virtual microseconds.
     pub slept_us: u64,
     /// What the node was doing, as a sentence, and what to wait for.
@@ -32,5 +33,5 @@ pub struct Waits {
     pub observed_us: u64,
     pub sleep: Option<ShortSleep>,
     /// The time of each node's last OOM kill or failed fork.
-    pub memory_us: OrdMap<u32, u64>,
+    pub memory_us: OrdMap<NodeId, u64>,
 }

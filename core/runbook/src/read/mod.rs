@@ -15,7 +15,7 @@ use crate::script::skipped::Outline;
 use crate::script::source::SourceLine;
 use crate::words::ranges;
 use vitrine_collections::OrdSet;
-use vitrine_data::runbook::{Inputs, Need, Section, TEXT_LEN_MAX};
+use vitrine_data::runbook::{Inputs, LineNumber, Need, Section, TEXT_LEN_MAX};
 use vitrine_shell::parse;
 use vitrine_shell::syntax::List;
 
@@ -28,7 +28,7 @@ pub struct Runbook {
     pub source: Vec<SourceLine>,
     pub statements: List,
     /// The lines in which a command begins, from 1.
-    pub starts: OrdSet<u32>,
+    pub starts: OrdSet<LineNumber>,
     /// What was skipped or changed, one sentence each.
     pub remarks: Vec<String>,
     /// State-changing commands in the text that is not run.

@@ -7,21 +7,21 @@ use crate::error::CheckError;
 use crate::script::reason::Skipped;
 use crate::script::source::SourceLine;
 use crate::words::clipped;
-use vitrine_data::runbook::Section;
+use vitrine_data::runbook::{LineNumber, Section};
 
 /// Separates the titles in the name of a section.
 const SEPARATOR: &str = " > ";
 
 /// A heading. `line` counts from 1, and `level` is the number of `#`.
 pub struct Heading {
-    pub line: u32,
+    pub line: LineNumber,
     pub level: usize,
     pub title: String,
 }
 
 impl Heading {
     /// Parses a line as a heading.
-    pub fn of(line: u32, text: &str) -> Option<Heading> {
+    pub fn of(line: LineNumber, text: &str) -> Option<Heading> {
         let (marks, title) = text.split_once(' ')?;
         let title = clipped(&title.replace(['`', '*'], ""), 1);
         (matches!(marks.len(), 1..=6) && marks.bytes().all(|mark| mark == b'#') && !title.is_empty())

@@ -21,6 +21,7 @@ use crate::script::reason::{Reason, Skipped};
 use crate::script::source::SourceLine;
 use crate::words::{clipped, file_name, ranges};
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_data::runbook::LineNumber;
 use vitrine_files::transcript::uses_redis_cli;
 use vitrine_shell::syntax::is_name;
 
@@ -60,7 +61,7 @@ enum Remark {
 }
 
 impl Remark {
-    fn sentence(self, lines: &OrdSet<u32>) -> String {
+    fn sentence(self, lines: &OrdSet<LineNumber>) -> String {
         let lines =
             format!("{} {}", if lines.len() == 1 { "line" } else { "lines" }, ranges(lines.iter().copied()));
         match self {
@@ -84,7 +85,7 @@ struct Classifier<'a> {
     text: Vec<&'a str>,
     /// What the shell gets of each line. A skipped line has no code.
     lines: Vec<SourceLine>,
-    remarks: OrdMap<Remark, OrdSet<u32>>,
+    remarks: OrdMap<Remark, OrdSet<LineNumber>>,
     unread: Vec<Skipped>,
     headings: Vec<Heading>,
 }

@@ -2,16 +2,17 @@
 
 use super::Rehearsal;
 use vitrine_core::sim::model::{Container, Op};
+use vitrine_data::NodeId;
 use vitrine_shell::Run;
 
 impl Rehearsal {
     /// Returns a node's container: the one that `docker run` created, or else that of the setup.
-    pub fn container(&self, node: u32) -> &Container {
+    pub fn container(&self, node: NodeId) -> &Container {
         self.containers.created.get(&node).unwrap_or(&self.world.spec(node).container)
     }
 
     /// Returns the nodes that have not been removed, and whose containers satisfy `fits`.
-    pub fn containers_where(&self, fits: impl Fn(&Container) -> bool) -> Vec<u32> {
+    pub fn containers_where(&self, fits: impl Fn(&Container) -> bool) -> Vec<NodeId> {
         self.world.present_nodes().iter().map(|it| it.0).filter(|&node| fits(self.container(node))).collect()
     }
 

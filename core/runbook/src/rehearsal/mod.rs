@@ -34,8 +34,8 @@ use vitrine_collections::OrdMap;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::recorder::Recorder;
 use vitrine_core::sim::world::World;
-use vitrine_data::runbook::{CheckedGoal, Finding, GoalKind, Line, Progress, Topic};
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::runbook::{CheckedGoal, Finding, GoalKind, Line, LineNumber, Progress, Topic};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_files::outgoing::Secrets;
 use vitrine_lab::experiment::{Budget, Experiment, Tool, advance};
 use vitrine_shell::{Halt, Run};
@@ -69,7 +69,7 @@ pub struct Control {
 struct NoRecorder;
 
 impl Recorder for NoRecorder {
-    fn look(&mut self, _: &World, _: &[u32]) -> u64 {
+    fn look(&mut self, _: &World, _: &[NodeId]) -> u64 {
         u64::MAX
     }
 
@@ -88,20 +88,20 @@ impl Recorder for NoRecorder {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FunctionLine {
     pub function: String,
-    pub line: u32,
+    pub line: LineNumber,
 }
 
 /// The status with which a line has ended.
 #[derive(Clone, Copy)]
 pub struct Exit {
-    pub line: u32,
+    pub line: LineNumber,
     pub status: i32,
 }
 
 /// The first line that was not simulated.
 #[derive(Clone, Copy)]
 pub struct FirstGap {
-    pub line: u32,
+    pub line: LineNumber,
     pub findings_before: usize,
 }
 
@@ -117,11 +117,11 @@ pub struct Rehearsal {
     pub experiment: Experiment,
     control: Rc<Control>,
     /// The current line; 0 before the first line and after the last.
-    pub line: u32,
+    pub line: LineNumber,
     /// The function and source line being executed, if their results are attributed to `line`.
     pub in_function: Option<FunctionLine>,
     /// The results by line number. Entry 0 collects what happens outside the runbook's lines.
-    lines: OrdMap<u32, Line>,
+    lines: OrdMap<LineNumber, Line>,
     findings: Vec<NodeFinding>,
     /// Sentences for the report about how the check ran.
     pub remarks: Vec<String>,
@@ -284,7 +284,7 @@ impl Rehearsal {
 
     /// Attributes the events since `since_us` to an earlier line again, because a Kubernetes controller is
     /// still applying that line's change.
-    pub fn resume_step(&mut self, since_us: u64, line: u32) {
+    pub fn resume_step(&mut self, since_us: u64, line: LineNumber) {
         let last = self.last_step();
         if last.line != line {
             self.steps.push(Moment { at_us: since_us.max(last.at_us), line });
@@ -297,14 +297,14 @@ impl Rehearsal {
     }
 
     /// Returns the line of the last step at or before `at_us`; 0 if there is none.
-    pub fn step_line_at(&self, at_us: u64) -> u32 {
+    pub fn step_line_at(&self, at_us: u64) -> LineNumber {
         self.steps[..self.steps.partition_point(|step| step.at_us <= at_us)]
             .last()
             .map_or(0, |step| step.line)
     }
 
     /// Makes `line` the current line.
-    pub fn enter(&mut self, line: u32) {
+    pub fn enter(&mut self, line: LineNumber) {
         if line != self.line {
             self.count_operations();
             self.line = line;
@@ -313,7 +313,7 @@ impl Rehearsal {
     }
 
     /// Returns the report entry of a line, and creates it if necessary.
-    pub fn line_report(&mut self, line: u32) -> &mut Line {
+    pub fn line_report(&mut self, line: LineNumber) -> &mut Line {
         let at_us = self.elapsed_us();
         self.lines.entry(line).or_insert_with(|| Line { line, at_us, ..Line::default() })
     }
@@ -327,7 +327,7 @@ impl Rehearsal {
     }
 
     /// Records a state change under a line.
-    pub fn record_change(&mut self, line: u32, text: String) {
+    pub fn record_change(&mut self, line: LineNumber, text: String) {
         push_capped(&mut self.line_report(line).changes, text);
     }
 
@@ -356,7 +356,7 @@ impl Rehearsal {
     /// Adds a finding to the given line.
     pub fn add_finding_at(
         &mut self,
-        line: u32,
+        line: LineNumber,
         level: Level,
         topic: Topic,
         text: impl Into<String>,
@@ -366,7 +366,7 @@ impl Rehearsal {
     }
 
     /// Adds a finding, optionally about a node. Identical findings about several nodes are merged.
-    pub fn add_node_finding(&mut self, node: Option<u32>, finding: Finding) {
+    pub fn add_node_finding(&mut self, node: Option<NodeId>, finding: Finding) {
         if finding.level == Level::Error || finding.topic == Topic::NotInSync {
             self.follow_short_sleep(Level::Error);
         }
@@ -400,7 +400,7 @@ impl Rehearsal {
     }
 
     /// Records that the simulation may differ from a real run from now on.
-    pub fn begin_gap(&mut self, line: u32) {
+    pub fn begin_gap(&mut self, line: LineNumber) {
         self.first_gap.get_or_insert(FirstGap { line, findings_before: self.findings.len() });
     }
 

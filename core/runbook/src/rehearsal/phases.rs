@@ -12,8 +12,8 @@ use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_core::sim::app::AppState;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
-use vitrine_data::SECOND_US;
 use vitrine_data::login::Login;
+use vitrine_data::{NodeId, SECOND_US, node_ids};
 use vitrine_files::login::logins_of;
 use vitrine_shell::Run;
 
@@ -70,7 +70,7 @@ impl Rehearsal {
 
     /// Returns a workload that uses the credentials found in the servers' files.
     pub fn logged_in_workload(&self) -> Workload {
-        let mut nodes: Vec<u32> = (0..self.world.setup().nodes.len() as u32).collect();
+        let mut nodes: Vec<NodeId> = node_ids(&self.world).collect();
         // A Sentinel may have another password than the servers.
         nodes.order_by_key(|&node| !self.world.program_of(node).is_some_and(|kind| kind.holds_data()));
         let mut logins = nodes.into_iter().map(|node| logins_of(&self.world, node).client);
@@ -142,7 +142,8 @@ impl Rehearsal {
     fn retire_source(&mut self) -> Run<()> {
         let Some(Transfer { source, target }) = self.transfer() else { return Ok(()) };
         let is_stopped = |node| self.world.node_at(node).is_none() && !self.world.is_removed(node);
-        let nodes = (0..self.judge.initial.len() as u32).filter(|&node| node != target && is_stopped(node));
+        let nodes =
+            (0..self.judge.initial.len() as NodeId).filter(|&node| node != target && is_stopped(node));
         for node in
             Vec::from_iter(nodes.filter(|&node| is_stopped(source) && self.initial_master_of(node) == source))
         {

@@ -13,7 +13,7 @@ use vitrine_collections::OrdSet;
 use vitrine_core::sim::language::{Command, Scenario, TimeCommand, TimedCommand, When};
 use vitrine_core::sim::model::OldModel;
 use vitrine_data::Level;
-use vitrine_data::runbook::{Clients, Finding, Line, LineState, Need, NeedKind, Report};
+use vitrine_data::runbook::{Clients, Finding, Line, LineNumber, LineState, Need, NeedKind, Report};
 use vitrine_files::outgoing::{Secrets, StandIn};
 
 const GENERATED_DATA_REMARK: &str = "Your files are too large for a scenario. The check ran on them, but its scenario has generated keys and other passwords.";
@@ -21,7 +21,7 @@ const GENERATED_DATA_REMARK: &str = "Your files are too large for a scenario. Th
 impl Rehearsal {
     /// Returns the report of this run, without its scenario. `optional` has the numbers of the lines that the
     /// user has marked as optional.
-    pub fn report(&mut self, runbook: &Runbook, mut needs: Vec<Need>, optional: &[u32]) -> Report {
+    pub fn report(&mut self, runbook: &Runbook, mut needs: Vec<Need>, optional: &[LineNumber]) -> Report {
         let Runbook { source, starts, sections, .. } = runbook;
         self.judge_clients();
         let tally = self.judge_coverage(optional);
@@ -86,7 +86,7 @@ impl Rehearsal {
     }
 
     /// Removes a line's results, and adds its source text up to the start of the next command.
-    fn take_line(&mut self, number: u32, source: &[SourceLine], starts: &OrdSet<u32>) -> Line {
+    fn take_line(&mut self, number: LineNumber, source: &[SourceLine], starts: &OrdSet<LineNumber>) -> Line {
         let mut line = self.lines.remove(&number).unwrap_or(Line {
             line: number,
             state: LineState::NotReached,

@@ -8,6 +8,7 @@ use crate::variation::{PEAK, PEAK_PREFIX, PEAK_RATE, TRAIL_US};
 use vitrine_core::sim::machine::{MachineChange, MachinePart};
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
+use vitrine_data::NodeId;
 use vitrine_data::runbook::GoalKind;
 use vitrine_shell::Run;
 
@@ -20,7 +21,7 @@ impl Rehearsal {
         let Some(bytes) = self.variation.slow_bytes else { return Ok(()) };
         let mut masters = self.transfer().map_or(self.masters(), |it| self.with_other_shards(it.source));
         // An empty server beside one with data may be a spare, which must stay empty.
-        let has_keys = |node: &u32| self.judge.nodes[*node as usize].keys > 0 || self.is_in_cluster(*node);
+        let has_keys = |node: &NodeId| self.judge.nodes[*node as usize].keys > 0 || self.is_in_cluster(*node);
         if masters.iter().any(has_keys) {
             masters.retain(has_keys);
         }

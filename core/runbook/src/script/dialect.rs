@@ -1,6 +1,7 @@
 //! The lines of a runbook that are not shell: scenario commands, and commands at a redis-cli prompt.
 
 use crate::programs::is_program;
+use vitrine_data::runbook::LineNumber;
 use vitrine_files::transcript::split_prompt;
 use vitrine_shell::syntax::{Kind, List};
 use vitrine_shell::{Dialect, parse};
@@ -9,7 +10,7 @@ use vitrine_shell::{Dialect, parse};
 pub const DIALECT: Dialect = Dialect::Runbook(foreign_line);
 
 /// Parses a script nested in a line of the runbook, such as the one after `ssh HOST`.
-pub fn parse_nested(text: &str, line: u32) -> List {
+pub fn parse_nested(text: &str, line: LineNumber) -> List {
     parse(text, DIALECT, Some(line)).0
 }
 

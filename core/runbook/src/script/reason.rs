@@ -4,6 +4,7 @@
 //! are *excused*: for example, an error handler need not run if there was no error.
 
 use super::effect::Effect;
+use vitrine_data::runbook::LineNumber;
 
 /// Why a command did not run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,7 +77,7 @@ impl Reason {
 /// A command that may change a server and did not run.
 #[derive(Clone, Debug)]
 pub struct Skipped {
-    pub line: u32,
+    pub line: LineNumber,
     pub text: String,
     pub reason: Reason,
 }

@@ -8,6 +8,7 @@
 use crate::rehearsal::FunctionLine;
 use crate::script::tree;
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_data::runbook::LineNumber;
 use vitrine_shell::syntax::{Command, Kind, Part, Redirect, Statement};
 
 /// Commands that only set up a function or return from it.
@@ -17,8 +18,8 @@ const BOOKKEEPING: [&str; 7] = ["local", "declare", "typeset", "readonly", "expo
 struct Call {
     name: String,
     /// The source line of the call, and the report line that it is attributed to.
-    caller_line: u32,
-    report_line: u32,
+    caller_line: LineNumber,
+    report_line: LineNumber,
     /// The function has several call sites, or is called from one that has.
     is_shared: bool,
     is_wrapper: bool,
@@ -33,7 +34,7 @@ pub struct Calls {
     non_wrappers: OrdSet<FunctionLine>,
     stack: Vec<Call>,
     /// The source line being executed.
-    pub line: u32,
+    pub line: LineNumber,
 }
 
 impl Calls {
@@ -45,7 +46,7 @@ impl Calls {
     }
 
     /// Returns the report line that currently gets the results.
-    pub fn report_line(&self) -> u32 {
+    pub fn report_line(&self) -> LineNumber {
         self.stack
             .last()
             .filter(|call| call.is_shared || call.is_wrapper)
@@ -61,7 +62,7 @@ impl Calls {
     }
 
     /// Pushes a call, from the current line, of the function whose body begins at `body_line`.
-    pub fn begin(&mut self, name: &str, body_line: u32) {
+    pub fn begin(&mut self, name: &str, body_line: LineNumber) {
         let is_shared = self.call_sites.get(name).is_some_and(|call_sites| *call_sites > 1)
             || self.stack.last().is_some_and(|outer| outer.is_shared);
         let is_wrapper =
@@ -76,18 +77,18 @@ impl Calls {
     }
 
     /// Pops the current call. Returns the line of the caller.
-    pub fn end(&mut self) -> u32 {
+    pub fn end(&mut self) -> LineNumber {
         self.stack.pop().map_or(self.line, |call| call.caller_line)
     }
 
     /// Counts call sites, and adds the lines that do work to `work_lines`.
-    fn scan_list(&mut self, list: &[Statement], work_lines: &mut OrdSet<u32>) {
+    fn scan_list(&mut self, list: &[Statement], work_lines: &mut OrdSet<LineNumber>) {
         for command in tree::commands(list) {
             self.scan_command(command, work_lines);
         }
     }
 
-    fn scan_command(&mut self, command: &Command, work_lines: &mut OrdSet<u32>) {
+    fn scan_command(&mut self, command: &Command, work_lines: &mut OrdSet<LineNumber>) {
         match &command.kind {
             Kind::Simple { words, .. } if !words.is_empty() && !BOOKKEEPING.contains(&command.name()) => {
                 work_lines.insert(command.line);

@@ -11,7 +11,7 @@ use crate::declarations::{MEANS, Suggestion, UNRELATED, Usage};
 use crate::inputs::VALUES_MAX;
 use crate::programs::is_program;
 use crate::words::{clipped, file_name};
-use vitrine_data::runbook::{LINE_PREFIX, Need, NeedKind, var_option};
+use vitrine_data::runbook::{LINE_PREFIX, LineNumber, Need, NeedKind, var_option};
 use vitrine_shell::syntax::{Command, Kind};
 use vitrine_shell::{Flow, Host, Run};
 
@@ -144,7 +144,7 @@ impl Shell {
     }
 
     /// Reports a part of a line that is not simulated, unless the line is declared unrelated.
-    pub fn doubt(&mut self, line: u32, why: &str) {
+    pub fn doubt(&mut self, line: LineNumber, why: &str) {
         let name = format!("{LINE_PREFIX}{line}");
         let declarations = &mut self.rehearsal.declarations;
         if declarations.value(&name) == Some(UNRELATED) {

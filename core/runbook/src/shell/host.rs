@@ -15,7 +15,7 @@ use crate::workspace::hosts::Place;
 use crate::workspace::location::HOME;
 use vitrine_core::sim::language::expand;
 use vitrine_data::numbers::thousands;
-use vitrine_data::runbook::Topic;
+use vitrine_data::runbook::{LineNumber, Topic};
 use vitrine_data::{Level, SECOND_US};
 use vitrine_shell::filters::{FILTERS, filter};
 use vitrine_shell::options::Options;
@@ -208,11 +208,11 @@ impl Host for Shell {
         Ok(0)
     }
 
-    fn line(&self) -> u32 {
+    fn line(&self) -> LineNumber {
         self.calls.line
     }
 
-    fn enter(&mut self, line: u32) {
+    fn enter(&mut self, line: LineNumber) {
         self.calls.line = line;
         self.rehearsal.enter(self.calls.report_line());
         self.rehearsal.in_function = self.calls.in_function();
@@ -263,7 +263,7 @@ impl Host for Shell {
     }
 
     /// Ends the run if a loop keeps waiting although the servers no longer make progress.
-    fn watch_loop(&mut self, line: u32, began_us: u64) -> Run<()> {
+    fn watch_loop(&mut self, line: LineNumber, began_us: u64) -> Run<()> {
         let began_us = began_us + self.connections.fetching_us;
         if self.backgrounds > 0 && self.rehearsal.now_us() - began_us > BACKGROUND_US_MAX {
             return Err(NO_BACKGROUND.into());

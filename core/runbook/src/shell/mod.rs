@@ -34,7 +34,7 @@ use std::cell::RefCell;
 use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
 use vitrine_core::rng::Rng;
-use vitrine_data::runbook::{Inputs, Need, Pace};
+use vitrine_data::runbook::{Inputs, LineNumber, Need, Pace};
 use vitrine_data::{Level, SECOND_US};
 use vitrine_shell::syntax::Statement;
 use vitrine_shell::{Configure, Flow, Halt, Host, Run, State};
@@ -73,7 +73,7 @@ pub struct Shell {
     calls: Calls,
     /// The line of the last `redis-cli --cluster …`, if it failed only because of problems that predate the
     /// runbook.
-    pub inherited_failure: Option<u32>,
+    pub inherited_failure: Option<LineNumber>,
     /// The number of commands that have run.
     commands: u32,
     /// The source of `$RANDOM`.
@@ -239,7 +239,7 @@ impl Shell {
 
     /// Starts a gap at the first unread step above the line `before`, unless the user declared it optional.
     /// An operator would have performed that step, so the simulation may differ from there on.
-    fn pass_unread_steps(&mut self, before: u32) {
+    fn pass_unread_steps(&mut self, before: LineNumber) {
         let mut lines = self.runbook.unread.iter().map(|it| it.line);
         if let Some(line) = lines.find(|line| *line < before && !self.inputs.optional.contains(line)) {
             self.rehearsal.begin_gap(line);

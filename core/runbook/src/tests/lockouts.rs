@@ -1,13 +1,14 @@
 //! Tests that the check finds changes that lock out only new connections, while open ones keep working.
 
 use super::*;
+use vitrine_data::runbook::LineNumber;
 
 const LOCKED: &str = "nodes A1\nconf all add \"requirepass old\"";
 const SHOP_USER: &str = "nodes A1\nconf all add \"user shop on >old ~* +@all\"\nrun for 1s\n\
                          workload app rate 50 user shop password old";
 
 #[track_caller]
-fn assert_lockout(servers: &str, text: &str, line: u32, why: &str) {
+fn assert_lockout(servers: &str, text: &str, line: LineNumber, why: &str) {
     let report = check_script(servers, text);
     assert_eq!(assert_finding(&report, line, Topic::Clients, why), Level::Unchecked);
     assert_finding(&report, line, Topic::Clients, "assumes that the application keeps its credentials");

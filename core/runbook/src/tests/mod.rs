@@ -35,7 +35,7 @@ mod upgrades;
 mod versions;
 
 use super::*;
-use vitrine_data::runbook::{Clients, Commands, Finding, Line, LineState, NeedKind, Topic};
+use vitrine_data::runbook::{Clients, Commands, Finding, Line, LineNumber, LineState, NeedKind, Topic};
 use vitrine_data::{Level, SECOND_US, Verdict};
 
 const DISK_CHANGE: &str = include_str!("../../../../tests/corpus/runbooks/disk-change.sh");
@@ -95,7 +95,7 @@ fn check_on(world: &World, text: &str, variables: &[&str]) -> Report {
 
 /// Asserts that a line has a finding with these words in its text or advice. Returns its level.
 #[track_caller]
-fn assert_finding(report: &Report, line: u32, topic: Topic, words: &str) -> Level {
+fn assert_finding(report: &Report, line: LineNumber, topic: Topic, words: &str) -> Level {
     let fits = |finding: &&Finding| {
         finding.line == line && finding.topic == topic && finding.to_string().contains(words)
     };

@@ -11,6 +11,7 @@ use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::location::Location;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
@@ -24,7 +25,7 @@ pub(super) fn is_dump(path: &str) -> bool {
 impl Shell {
     /// Saves a dump for each backup that the user has assigned to a node. This must precede the first line, which may stop the node.
     pub async fn make_backups(&mut self) -> Run<()> {
-        let mut paths_by_node = OrdMap::<u32, Vec<String>>::new();
+        let mut paths_by_node = OrdMap::<NodeId, Vec<String>>::new();
         for (path, name) in self.rehearsal.stand_ins.given.iter().filter(|it| is_dump(it.0)) {
             if let Some((node, _)) = self.rehearsal.world.present_nodes().find(|entry| entry.name == *name) {
                 paths_by_node.entry(node).or_default().push(path.clone());
@@ -58,7 +59,7 @@ impl Shell {
         Ok(())
     }
 
-    async fn save_dump(&mut self, node: u32) -> Run<()> {
+    async fn save_dump(&mut self, node: NodeId) -> Run<()> {
         // At a declared size, SAVE would cause an outage that is not the runbook's.
         let work_us = self.rehearsal.work_us();
         let command = if work_us > 0 { "BGSAVE" } else { "SAVE" };

@@ -7,6 +7,7 @@
 use crate::shell::Shell;
 use crate::words::{clipped, file_name};
 use crate::workspace::hosts::has_process;
+use vitrine_data::NodeId;
 use vitrine_files::release::Release;
 use vitrine_files::word_list::is_in;
 use vitrine_shell::Run;
@@ -62,7 +63,7 @@ impl Shell {
     }
 
     /// Installs the release of the server program that is being run on those of `nodes` that are stopped.
-    pub(super) fn choose_binary(&mut self, nodes: &[u32], name: &str) -> Run<()> {
+    pub(super) fn choose_binary(&mut self, nodes: &[NodeId], name: &str) -> Run<()> {
         let Some(path) = self.other_binary() else { return self.choose_program(nodes, name) };
         let Some(release) = release_in(&path) else {
             let suggests_other_build = |word: &str| {

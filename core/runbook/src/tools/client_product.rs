@@ -6,6 +6,7 @@
 
 use crate::shell::Shell;
 use vitrine_core::version::Version;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_files::release::{Release, is_valkey};
 use vitrine_shell::Run;
 
@@ -47,11 +48,11 @@ impl Shell {
         }
 
         let world = &self.rehearsal.world;
-        let installed = |node: u32| Product::of(self.installed(node));
-        let initial = |node: u32| Product::of(world.spec(node).version.unwrap_or_default());
+        let installed = |node: NodeId| Product::of(self.installed(node));
+        let initial = |node: NodeId| Product::of(world.spec(node).version.unwrap_or_default());
         // A host may keep the old product's tools after a switch.
-        let has_both = |node: u32| self.has_other_product(node) || initial(node) != installed(node);
-        let mut all = 0..world.setup().nodes.len() as u32;
+        let has_both = |node: NodeId| self.has_other_product(node) || initial(node) != installed(node);
+        let mut all = node_ids(world);
         let has_valkey = all.any(|node| installed(node) == Product::Valkey || has_both(node));
 
         match &self.scope.place {
@@ -62,7 +63,7 @@ impl Shell {
             Some(place) => {
                 let product = installed(place.nodes[0]);
                 // The image of a container says nothing about its host.
-                let is_unambiguous = |&node: &u32| {
+                let is_unambiguous = |&node: &NodeId| {
                     installed(node) == product && !has_both(node) && world.spec(node).container.conf.is_none()
                 };
                 if place.nodes.iter().all(is_unambiguous) { product } else { Product::Unknown }

@@ -17,7 +17,7 @@ use vitrine_core::sim::TermKind;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::terminal::Answer;
 use vitrine_data::runbook::{Pace, Topic};
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_kubernetes::image::Image;
 use vitrine_shell::Run;
 
@@ -40,7 +40,7 @@ impl Shell {
         verb: &str,
         args: &mut Vec<String>,
         from: usize,
-    ) -> Run<Option<Vec<u32>>> {
+    ) -> Run<Option<Vec<NodeId>>> {
         // The first address may be two arguments, `HOST PORT`.
         if let Some([host, port]) = args.get(from..from + 2)
             && !host.contains(':')
@@ -170,7 +170,7 @@ impl Shell {
     }
 
     /// Reports the tool's errors. For `check` and `info`, problems that predate the runbook are only notes.
-    fn judge_tool_errors(&mut self, verb: &str, queried_node: u32, errors: &[String]) {
+    fn judge_tool_errors(&mut self, verb: &str, queried_node: NodeId, errors: &[String]) {
         let is_inherited = |error: &&String| {
             matches!(verb, "check" | "info")
                 && error.trim().lines().all(|line| self.rehearsal.is_inherited(line, queried_node))

@@ -9,6 +9,7 @@ use crate::shell::Shell;
 use crate::words::{clipped, file_name};
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::model::{MountSource, Platform};
+use vitrine_data::NodeId;
 use vitrine_files::word_list::is_in;
 use vitrine_kubernetes::image::{Family, Image};
 use vitrine_shell::options::Options;
@@ -94,7 +95,7 @@ impl Shell {
     }
 
     /// Makes the check incomplete if a service's definition may not work with its new image.
-    pub(super) fn compare_images(&mut self, node: u32, image: &str) {
+    pub(super) fn compare_images(&mut self, node: NodeId, image: &str) {
         let world = &self.rehearsal.world;
         let Some(old) = world.spec(node).container.image.as_deref() else { return };
         let is_anonymous =
@@ -124,7 +125,7 @@ impl Shell {
     }
 
     /// Returns the nodes of the services that these nodes depend on.
-    pub(super) fn dependencies(&self, nodes: &[u32]) -> Result<Vec<u32>, String> {
+    pub(super) fn dependencies(&self, nodes: &[NodeId]) -> Result<Vec<NodeId>, String> {
         let named = nodes.iter().flat_map(|&node| &self.rehearsal.world.spec(node).container.dependencies);
         let services: OrdSet<&str> = named.map(String::as_str).collect();
         let mut found = OrdSet::new();

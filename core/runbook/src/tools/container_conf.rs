@@ -14,8 +14,8 @@ use crate::workspace::files::{FileContent, Process};
 use crate::workspace::location::{FileKey, HOME, Location, absolute};
 use vitrine_core::sim::marks;
 use vitrine_core::sim::model::{ConfMount, Op, Restored, Storage};
-use vitrine_data::Level;
 use vitrine_data::runbook::Topic;
+use vitrine_data::{Level, NodeId};
 use vitrine_shell::Run;
 use vitrine_shell::file_tools::{BUSY, READ_ONLY};
 
@@ -60,7 +60,7 @@ impl Shell {
     }
 
     /// Refuses a container's view of a mounted file that was replaced on the host. Docker mounts it again at a start.
-    pub(super) fn refuse_old_inode(&self, location: &Location, node: u32) -> Result<(), String> {
+    pub(super) fn refuse_old_inode(&self, location: &Location, node: NodeId) -> Result<(), String> {
         let pid = self.rehearsal.world.node_entry(node).map(|entry| entry.pid);
         if location.is_in_container()
             && pid.is_some_and(|pid| self.files.old_inodes.contains(&Process { node, pid }))
@@ -75,7 +75,7 @@ impl Shell {
     }
 
     /// Refuses a write that does not reach a container's server, and reports one that may not last.
-    pub(super) fn check_conf_write(&mut self, location: &Location, node: u32) -> Run<()> {
+    pub(super) fn check_conf_write(&mut self, location: &Location, node: NodeId) -> Run<()> {
         self.refuse_old_inode(location, node)?;
         let name = self.rehearsal.name(node);
         let is_inside = location.is_in_container();
@@ -152,7 +152,7 @@ impl Shell {
     }
 
     /// Discards what containers have written to a configuration file in their own layer, as recreating them does.
-    pub(super) fn discard_conf_edits(&mut self, nodes: &[u32]) -> Run<()> {
+    pub(super) fn discard_conf_edits(&mut self, nodes: &[NodeId]) -> Run<()> {
         for &node in nodes {
             let world = &self.rehearsal.world;
             if world.spec(node).container.conf.as_ref().is_none_or(|mount| mount.storage != Storage::Layer) {

@@ -22,13 +22,13 @@ use crate::workspace::files::FileContent;
 use crate::workspace::hosts::node_at;
 use crate::workspace::location::{FileKey, HELPER_ROOT, Location};
 use vitrine_core::sim::size::SizeTask;
-use vitrine_data::Level;
 use vitrine_data::runbook::Topic;
+use vitrine_data::{Level, NodeId};
 use vitrine_shell::matches_glob;
 
 impl Shell {
     /// Reads the file `on_disk` from a node's disk. `path` is the name by which the runbook knows it.
-    pub(super) fn data_file(&self, node: u32, on_disk: &str, path: &str) -> Option<DataFile> {
+    pub(super) fn data_file(&self, node: NodeId, on_disk: &str, path: &str) -> Option<DataFile> {
         let bytes = self.rehearsal.world.read_file(&self.rehearsal.name(node), on_disk)?;
         Some(DataFile { node, path: path.to_owned(), bytes: bytes.into() })
     }
@@ -43,7 +43,7 @@ impl Shell {
     }
 
     /// Records that the current line reads a file in a node's data folder.
-    pub(super) fn record_read(&mut self, node: u32, path: &str) {
+    pub(super) fn record_read(&mut self, node: NodeId, path: &str) {
         let server = self.rehearsal.world.node_at(node);
         let config = server.map_or_else(|| self.config_of(node), |it| it.config().clone());
         let task = match path.split_once('/') {
@@ -73,7 +73,7 @@ impl Shell {
     }
 
     /// Records that a file of `source` is now at `path` in a node's data folder.
-    pub(super) fn record_placement(&mut self, node: u32, source: u32, path: &str) {
+    pub(super) fn record_placement(&mut self, node: NodeId, source: u32, path: &str) {
         let Some(file) = self.data_file(node, path, path) else { return };
         let config = self.config_of(node);
         let is_loaded_at_start =
@@ -100,7 +100,7 @@ impl Shell {
     }
 
     /// Records that a node is about to load the files that it has received, or why it will not.
-    pub(super) fn record_start(&mut self, node: u32) {
+    pub(super) fn record_start(&mut self, node: NodeId) {
         let Some(mut placement) = self.rehearsal.journal.placements.remove(&node) else { return };
         if placement.loaded_us.is_none() {
             placement.obstacle = self.obstacle(node, &placement);
@@ -112,7 +112,7 @@ impl Shell {
     }
 
     /// Returns why a node that starts now would not load the files that it has received.
-    fn obstacle(&self, node: u32, Placement { line, files, .. }: &Placement) -> Option<Miss> {
+    fn obstacle(&self, node: NodeId, Placement { line, files, .. }: &Placement) -> Option<Miss> {
         let config = self.config_of(node);
         let on_disk = |path: &str| self.data_file(node, path, path).map(|it| it.bytes);
         // Redis 7 reads the single file of older versions only if it has no manifest.
@@ -177,7 +177,7 @@ impl Shell {
     /// Classifies where a file is stored. One in a data folder or in a container would be lost along with it.
     pub(super) fn storage_at(&self, location: &Location) -> Storage {
         let is_mounted =
-            |node: &u32| host_path(&self.rehearsal.container(*node).mounts, &location.path).is_some();
+            |node: &NodeId| host_path(&self.rehearsal.container(*node).mounts, &location.path).is_some();
         let is_inside =
             location.place.as_ref().is_some_and(|it| it.is_container && !it.nodes.iter().any(is_mounted));
         if self.is_below_data_folder(location) {
@@ -305,7 +305,7 @@ impl Shell {
     }
 
     /// Records what an accepted command shows about the runbook's purpose. `words` must be lowercase.
-    pub(super) fn record_command(&mut self, node: u32, args: &[String], words: &[&str]) {
+    pub(super) fn record_command(&mut self, node: NodeId, args: &[String], words: &[&str]) {
         let now_us = self.rehearsal.now_us();
         let is_displayed = self.loops + self.conditions == 0 && !self.output_matters();
         let is_tested = self.loops + self.conditions > 0;

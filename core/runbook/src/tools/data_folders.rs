@@ -20,6 +20,7 @@ use vitrine_core::config::text::split_args;
 use vitrine_core::sim::model::{Mount, MountSource};
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_files::word_list::is_in;
 use vitrine_kubernetes::path::join;
 use vitrine_shell::matches_glob;
@@ -32,7 +33,7 @@ const DEFAULT_DATA_FOLDERS: &str = "/data,/var/lib/redis,/var/lib/redis/{port},/
 /// A set of files in a node's data folder.
 #[derive(PartialEq, Eq)]
 pub struct DataPath {
-    pub node: u32,
+    pub node: NodeId,
     /// A pattern for the path within the folder, using the node's configured file names.
     pub pattern: String,
     /// A pattern for the files inside that path, if it is the AOF folder.
@@ -40,7 +41,7 @@ pub struct DataPath {
 }
 
 impl DataPath {
-    pub fn all(node: u32) -> DataPath {
+    pub fn all(node: NodeId) -> DataPath {
         DataPath { node, pattern: "*".into(), inner: None }
     }
 }
@@ -75,7 +76,7 @@ pub fn data_folder_on_host(spec: &vitrine_core::sim::model::NodeSpec) -> Option<
 ///
 /// Users choose such names too, so the name alone proves nothing. The node must have been created with all
 /// the file name directives that the generator writes for that number.
-fn has_generated_names(world: &World, node: u32, config: &Config) -> bool {
+fn has_generated_names(world: &World, node: NodeId, config: &Config) -> bool {
     let number = config.dbfilename.strip_prefix("dump-").and_then(|rest| rest.strip_suffix(".rdb"));
     let number = number.and_then(|number| number.parse::<usize>().ok());
     let generated = number.and_then(|number| Setup::cluster(0, number, 0, 0).nodes.pop());
@@ -94,7 +95,7 @@ fn has_generated_names(world: &World, node: u32, config: &Config) -> bool {
 
 impl Shell {
     /// Returns the known paths of a node's data folder, inside its container or on its host.
-    fn data_folders(&self, node: u32, is_inside: bool) -> Vec<String> {
+    fn data_folders(&self, node: NodeId, is_inside: bool) -> Vec<String> {
         let world = &self.rehearsal.world;
         let container = self.rehearsal.container(node);
         let configured = match &container.data_dir {
@@ -130,7 +131,7 @@ impl Shell {
             })
     }
 
-    fn initial_config(&self, node: u32) -> Config {
+    fn initial_config(&self, node: NodeId) -> Config {
         Config::parse(&self.rehearsal.world.spec(node).conf).unwrap_or_default()
     }
 
@@ -139,7 +140,7 @@ impl Shell {
     }
 
     /// Returns whether a path outside the known folders may still lead to a node's data.
-    fn is_uncertain(&self, node: u32, location: &Location) -> bool {
+    fn is_uncertain(&self, node: NodeId, location: &Location) -> bool {
         let container = self.rehearsal.container(node);
         let Some(dir) = &container.data_dir else {
             return (container.is_of_compose() && !location.is_in_container())
@@ -164,18 +165,18 @@ impl Shell {
     }
 
     /// Returns the servers whose files can be at a location. All containers share one host.
-    pub(super) fn servers_at(&self, location: &Location) -> Vec<u32> {
+    pub(super) fn servers_at(&self, location: &Location) -> Vec<NodeId> {
         let world = &self.rehearsal.world;
-        let is_here = |node: &u32| {
+        let is_here = |node: &NodeId| {
             location.place.as_ref().is_none_or(|place| place.nodes.contains(node))
                 || (!location.is_in_container() && self.rehearsal.container(*node).data_dir.is_some())
         };
-        let holds_data = |node: &u32| world.program_of(*node).is_some_and(|kind| kind.holds_data());
+        let holds_data = |node: &NodeId| world.program_of(*node).is_some_and(|kind| kind.holds_data());
         world.present_nodes().iter().map(|it| it.0).filter(is_here).filter(holds_data).collect()
     }
 
     /// Asks for [`DATA_DIR`], by failing, if a path outside the known folders could be a server's data.
-    fn require_data_dir(&self, location: &Location, nodes: &[u32]) -> Result<(), String> {
+    fn require_data_dir(&self, location: &Location, nodes: &[NodeId]) -> Result<(), String> {
         let is_created_by_script = self.entry(location).is_some_and(|entry| entry != Entry::Folder);
         let path = clipped(&location.path, 1);
         match nodes.iter().find(|&&node| !is_created_by_script && self.is_uncertain(node, location)) {
@@ -211,7 +212,7 @@ impl Shell {
 
     /// Returns the data folders that are visible from a location, for a message.
     pub(super) fn describe_data_folders(&self, location: &Location) -> String {
-        let first = |&node: &u32| self.data_folders(node, location.is_in_container()).into_iter().next();
+        let first = |&node: &NodeId| self.data_folders(node, location.is_in_container()).into_iter().next();
         let mut all: Vec<String> = self.servers_at(location).iter().filter_map(first).collect();
         all.dedup();
         if all.is_empty() {
@@ -222,7 +223,7 @@ impl Shell {
     }
 
     /// Returns the files of one node that a path refers to.
-    fn data_of(&self, node: u32, location: &Location) -> Option<DataPath> {
+    fn data_of(&self, node: NodeId, location: &Location) -> Option<DataPath> {
         let path = absolute(&location.path);
         let mut folders = self.data_folders(node, location.is_in_container());
         let path = path_components(&path);
@@ -323,7 +324,7 @@ impl Shell {
     }
 
     /// Reports a start with another `dir`. A simulated server would find its files anyway.
-    pub(super) fn check_dir_change(&mut self, node: u32) {
+    pub(super) fn check_dir_change(&mut self, node: NodeId) {
         let Some(&line) = self.rehearsal.judge.edits.get(&node) else { return };
         let dir = self.config_of(node).dir;
         if dir != self.initial_config(node).dir && self.rehearsal.container(node).data_dir != Some(dir) {
@@ -335,7 +336,7 @@ impl Shell {
     }
 
     /// Names the data folders of a generated cluster as an assumption, because no file says where they are.
-    pub(super) fn remark_on_generated_folders(&mut self, node: u32) {
+    pub(super) fn remark_on_generated_folders(&mut self, node: NodeId) {
         let folders = self.data_folders(node, false);
         let text = format!(
             "These servers are generated, so their data folder is taken to be any of {}. To change that, set `{DATA_DIR}`.",

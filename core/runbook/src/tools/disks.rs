@@ -24,8 +24,8 @@ use crate::workspace::hosts::{Place, has_process};
 use crate::workspace::location::{FileKey, Location, is_data_name};
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::model::Op;
-use vitrine_data::Level;
 use vitrine_data::runbook::Topic;
+use vitrine_data::{Level, NodeId};
 use vitrine_shell::file_tools::{
     CopyOperands, IS_DIRECTORY, LS_FAILED, NOT_FOUND, READ_ONLY, RemoveFlags, listed_paths, ls_not_found,
 };
@@ -38,7 +38,7 @@ const COPIES: &str = "/copies";
 /// A file that a command copies.
 struct Source {
     /// The node whose disk has the bytes, and their path on that disk.
-    node: u32,
+    node: NodeId,
     path: String,
     /// The file's name in the target folder, such as `dump.rdb` or `appendonlydir/appendonly.aof.manifest`.
     relative_path: String,
@@ -48,8 +48,8 @@ impl Shell {
     /// Copies a file between disks. The source and the target are each a node and a path on its disk.
     pub(super) fn copy_file(
         &mut self,
-        (source_node, path): (u32, &str),
-        (target_node, to_path): (u32, &str),
+        (source_node, path): (NodeId, &str),
+        (target_node, to_path): (NodeId, &str),
     ) -> Run<()> {
         self.record_read(source_node, path);
         self.remark_on_generated_folders(target_node);
@@ -74,13 +74,13 @@ impl Shell {
     }
 
     /// Copies a file to a unique path under [`COPIES`] on the same disk. Returns that path.
-    pub(super) fn stash_copy(&mut self, node: u32, path: &str) -> Run<String> {
+    pub(super) fn stash_copy(&mut self, node: NodeId, path: &str) -> Run<String> {
         let stashed_path = self.new_copy_path(file_name(path));
         self.copy_file((node, path), (node, &stashed_path)).map(|()| stashed_path)
     }
 
     /// Removes files from a node's disk.
-    fn remove_from(&mut self, node: u32, paths: &[String]) -> Run<()> {
+    fn remove_from(&mut self, node: NodeId, paths: &[String]) -> Run<()> {
         let name = self.rehearsal.name(node);
         self.remark_on_generated_folders(node);
         if paths.is_empty() {
@@ -108,7 +108,7 @@ impl Shell {
     pub(super) fn remove(&mut self, args: &[String]) -> Run {
         let options = Options::of(args, "");
         let RemoveFlags { is_forced, is_recursive } = RemoveFlags::of(&options);
-        let mut removed_by_node = OrdMap::<u32, Vec<String>>::new();
+        let mut removed_by_node = OrdMap::<NodeId, Vec<String>>::new();
         let mut status = 0;
         for path in &options.rest {
             self.check_expanded(path)?;
@@ -187,13 +187,13 @@ impl Shell {
     }
 
     /// Removes all data files of a stopped node.
-    pub(super) fn remove_data(&mut self, node: u32) -> Run<()> {
+    pub(super) fn remove_data(&mut self, node: NodeId) -> Run<()> {
         let files = self.files_of(&DataPath::all(node));
         if files.is_empty() { Ok(()) } else { self.remove_from(node, &files) }
     }
 
     /// Returns the node whose data folder this is.
-    pub(super) fn owner_of(&self, folder: &Location) -> Result<Option<u32>, String> {
+    pub(super) fn owner_of(&self, folder: &Location) -> Result<Option<NodeId>, String> {
         Ok(self
             .data_at(&Location { path: format!("{}/*", folder.path), ..folder.clone() })?
             .map(|it| it.node))
@@ -203,7 +203,7 @@ impl Shell {
     /// stay behind in the host folder `from`, and it receives the files in the host folder `to`.
     pub(super) fn switch_data_folder(
         &mut self,
-        node: u32,
+        node: NodeId,
         from: Option<Location>,
         to: Option<Location>,
     ) -> Run<()> {

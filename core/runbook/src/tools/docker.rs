@@ -21,8 +21,8 @@ use vitrine_core::sim::supervisor::{Health, SupervisorView};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Life, World};
 use vitrine_core::version::Version;
-use vitrine_data::SECOND_US;
 use vitrine_data::runbook::Pace;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_files::login::hash_of;
 use vitrine_files::release::image_of;
 use vitrine_kubernetes::image::{Family, Image};
@@ -129,7 +129,7 @@ impl Shell {
     /// Fails if a script on the host connects to a container that publishes no port.
     ///
     /// Only scripts are refused. Notes that a person follows often leave `docker exec` implicit.
-    pub(super) fn require_published_port(&self, host: &str, node: u32) -> Result<(), String> {
+    pub(super) fn require_published_port(&self, host: &str, node: NodeId) -> Result<(), String> {
         let container = self.rehearsal.container(node);
         let name = self.rehearsal.name(node);
         let is_on_host = self.pace == Pace::Script
@@ -156,13 +156,13 @@ impl Shell {
         Place::container(&self.rehearsal, by_id.as_deref().unwrap_or(name))
     }
 
-    pub(super) fn is_removed(&self, node: u32) -> bool {
+    pub(super) fn is_removed(&self, node: NodeId) -> bool {
         self.rehearsal.containers.removed.contains(&node) && !has_process(&self.rehearsal.world, node)
     }
 
     /// Returns whether the runbook creates a container that does not exist yet. Its name may resemble a node's.
     pub(super) fn is_new_container(&self, name: &str) -> bool {
-        let has_this_name = |node: u32| {
+        let has_this_name = |node: NodeId| {
             let node_name = self.rehearsal.name(node);
             self.rehearsal.container(node).name.as_deref().unwrap_or(&node_name) == name
                 || name.replace('_', "-").ends_with(&format!("-{}-1", node_name.replace('_', "-")))
@@ -175,7 +175,7 @@ impl Shell {
 
     /// Returns a node's container. Its name is the `container_name`, or else the name that the user has
     /// mapped to the node, or else the node's name.
-    fn container_of(&self, node: u32) -> Option<Container> {
+    fn container_of(&self, node: NodeId) -> Option<Container> {
         let world = &self.rehearsal.world;
         let given = &self.rehearsal.stand_ins.given;
         let entry = world.node_entry(node).filter(|_| !self.is_removed(node))?;
@@ -205,7 +205,7 @@ impl Shell {
     }
 
     /// Returns the nodes of the containers or services with these names; without names, all on this machine.
-    pub(super) fn containers(&self, frontend: Frontend, names: &[String]) -> Result<Vec<u32>, String> {
+    pub(super) fn containers(&self, frontend: Frontend, names: &[String]) -> Result<Vec<NodeId>, String> {
         if names.is_empty() {
             let everywhere = || Place::named(&self.rehearsal, "localhost");
             let mut nodes = self.scope.place.clone().map_or_else(everywhere, Ok)?.nodes;
@@ -379,7 +379,7 @@ impl Shell {
         verb: &str,
         frontend: Frontend,
         options: &Options<'_>,
-        nodes: Vec<u32>,
+        nodes: Vec<NodeId>,
     ) -> Run {
         if matches!(verb, "start" | "restart") && nodes.iter().any(|&node| self.is_removed(node)) {
             return self.fail("No such container".into(), "It was removed. Use `compose up` or `run`.", 1);
@@ -440,7 +440,7 @@ impl Shell {
     }
 
     /// Waits for the first result of each health check. The status is 1 if a container is unhealthy.
-    async fn wait_until_healthy(&mut self, nodes: &[u32]) -> Run {
+    async fn wait_until_healthy(&mut self, nodes: &[NodeId]) -> Run {
         let has = |world: &World, health| {
             let mut views = nodes.iter().filter_map(|&node| world.supervisor_view(world.name_of_host(node)));
             views.any(|view| view.health == Some(health))

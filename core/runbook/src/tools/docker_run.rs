@@ -19,8 +19,8 @@ use vitrine_core::sim::machine::{MachineChange, MachinePart};
 use vitrine_core::sim::model::{Mount, MountSource, NodeSpec, Op, Storage};
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::{ProgramKind, stored};
-use vitrine_data::Level;
 use vitrine_data::runbook::Topic;
+use vitrine_data::{Level, NodeId};
 use vitrine_files::incoming::{InputFile, Offer, recognise};
 use vitrine_files::release::Release;
 use vitrine_files::word_list::is_in;
@@ -268,7 +268,7 @@ impl Shell {
     }
 
     /// Applies the settings of an imported server to the old container's node, or to a new one.
-    fn configure(&mut self, old: Option<u32>, name: &str, spec: &NodeSpec) -> Run<u32> {
+    fn configure(&mut self, old: Option<NodeId>, name: &str, spec: &NodeSpec) -> Run<NodeId> {
         let is_sentinel = spec.program == ProgramKind::Sentinel;
         let mut conf = if is_sentinel { stored::for_sentinel(&spec.conf) } else { spec.conf.to_string() };
         let Some(node) = old else {

@@ -15,8 +15,8 @@ use crate::workspace::kubectl::NO_HOST_FILES;
 use crate::workspace::location::{HELPER_ROOT, Location, is_nodes_conf, parent};
 use vitrine_core::config::Config;
 use vitrine_core::sim::model::Op;
-use vitrine_data::Level;
 use vitrine_data::runbook::Topic;
+use vitrine_data::{Level, NodeId};
 use vitrine_kubernetes::container::File;
 use vitrine_shell::options::Options;
 use vitrine_shell::{Run, backup_path, matches_glob, sed};
@@ -53,12 +53,12 @@ impl Shell {
     }
 
     /// Returns the configuration that a node would start with now.
-    pub(super) fn config_of(&self, node: u32) -> Config {
+    pub(super) fn config_of(&self, node: NodeId) -> Config {
         Config::parse(&self.rehearsal.world.conf_with_version(node)).unwrap_or_default()
     }
 
     /// Returns the one node that a path belongs to.
-    pub(super) fn node_of(&self, location: &Location) -> Result<u32, String> {
+    pub(super) fn node_of(&self, location: &Location) -> Result<NodeId, String> {
         if self.rehearsal.world.has_pods() && location.place.is_none() {
             return Err(NO_HOST_FILES.into());
         }
@@ -117,7 +117,7 @@ impl Shell {
     /// Returns the text of a file outside of pods, or why it is unknown.
     pub(super) fn text_at(&self, location: &Location) -> Result<String, String> {
         let world = &self.rehearsal.world;
-        let on_disk = |node: u32, path: &str| {
+        let on_disk = |node: NodeId, path: &str| {
             world
                 .read_file(world.name_of_host(node), path)
                 .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())

@@ -14,6 +14,7 @@ use vitrine_collections::OrderBy;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::machine::{Host, MachineChange, MachinePart, Overcommit};
 use vitrine_core::sim::model::Op;
+use vitrine_data::NodeId;
 use vitrine_lab::scale::machine;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
@@ -39,15 +40,15 @@ fn is_boot_file(path: &str) -> bool {
 
 impl Shell {
     /// Returns the servers that use the kernel of a location.
-    fn servers_on_kernel(&self, location: &Location) -> Result<Vec<u32>, String> {
+    fn servers_on_kernel(&self, location: &Location) -> Result<Vec<NodeId>, String> {
         if location.place.as_ref().is_some_and(|place| place.is_container) {
             return Err("Only a privileged container can change the kernel's memory settings. Change them on its host.".into());
         }
 
         let world = &self.rehearsal.world;
-        let all: Vec<u32> = world.present_nodes().iter().map(|it| it.0).collect();
+        let all: Vec<NodeId> = world.present_nodes().iter().map(|it| it.0).collect();
         // The containers of a Compose file share the kernel of the machine that runs `docker compose`.
-        let is_container = |node: &u32| world.spec(*node).container.conf.is_some();
+        let is_container = |node: &NodeId| world.spec(*node).container.conf.is_some();
         let mut nodes = match &location.place {
             Some(place) => place.nodes.clone(),
             None if all.iter().all(is_container) => all.clone(),
@@ -60,7 +61,7 @@ impl Shell {
         Ok(nodes)
     }
 
-    fn host_of(&self, node: u32) -> Host {
+    fn host_of(&self, node: NodeId) -> Host {
         machine(&self.rehearsal.world, node).host.unwrap_or_default()
     }
 
@@ -81,7 +82,7 @@ impl Shell {
     }
 
     /// Changes the settings of a node's host, and remembers the original ones for a reboot.
-    fn change_host(&mut self, node: u32, change: impl FnOnce(&mut Host)) -> Run<()> {
+    fn change_host(&mut self, node: NodeId, change: impl FnOnce(&mut Host)) -> Run<()> {
         let mut changed = machine(&self.rehearsal.world, node);
         let before = self.host_of(node);
         change(changed.host.get_or_insert_default());
@@ -98,7 +99,7 @@ impl Shell {
         self.rehearsal.act(Op::SetMachine { node: name, change }).map(drop)
     }
 
-    fn set_overcommit(&mut self, node: u32, value: &str) -> Run<()> {
+    fn set_overcommit(&mut self, node: NodeId, value: &str) -> Run<()> {
         let host = self.files.kernels.initial.get(&node).copied().unwrap_or(self.host_of(node));
         let mode = match value {
             "0" if host.overcommit == Overcommit::OldHeuristic => Overcommit::OldHeuristic,
@@ -121,7 +122,7 @@ impl Shell {
     }
 
     /// Turns huge pages on or off. A running server that uses them keeps them until it restarts.
-    fn set_huge_pages(&mut self, node: u32, is_on: bool) -> Run<()> {
+    fn set_huge_pages(&mut self, node: NodeId, is_on: bool) -> Run<()> {
         let world = &self.rehearsal.world;
         let allows_them = world.node_at(node).map_or(has_process(world, node), |it| !it.config().disable_thp);
         if !is_on && allows_them && self.host_of(node).huge_pages {
@@ -135,7 +136,7 @@ impl Shell {
     }
 
     /// Applies a change of the huge pages that has waited for a node's next start.
-    pub(super) fn release_huge_pages(&mut self, node: u32) -> Run<()> {
+    pub(super) fn release_huge_pages(&mut self, node: NodeId) -> Run<()> {
         if self.files.kernels.keep_huge_pages.remove(&node) {
             self.change_host(node, |host| host.huge_pages = false)
         } else {
@@ -184,7 +185,7 @@ impl Shell {
     }
 
     /// Returns the overcommit mode in the boot files that the runbook has written on a node's host.
-    fn overcommit_at_boot(&self, node: u32) -> Option<String> {
+    fn overcommit_at_boot(&self, node: NodeId) -> Option<String> {
         let boot_files = self
             .files
             .kernels
@@ -200,7 +201,8 @@ impl Shell {
     /// Resets the hosts that are without power to the settings that they will boot with.
     pub(super) fn reset_kernels(&mut self) -> Run<()> {
         let all = self.rehearsal.world.present_nodes();
-        let off: Vec<u32> = all.iter().filter(|it| it.1.process == Life::PowerLost).map(|it| it.0).collect();
+        let off: Vec<NodeId> =
+            all.iter().filter(|it| it.1.process == Life::PowerLost).map(|it| it.0).collect();
         for node in off {
             let Kernels { files, keep_huge_pages, initial } = &mut self.files.kernels;
             for (key, _) in

@@ -5,6 +5,7 @@
 use crate::journal::{Credential, LoginTest};
 use crate::shell::Shell;
 use crate::workspace::connections::Session;
+use vitrine_data::NodeId;
 use vitrine_files::login::hash_of;
 
 /// A password with one of these words, such as `wrong-password`, is meant to be refused.
@@ -12,7 +13,7 @@ const DECOY_WORDS: [&str; 4] = ["wrong", "invalid", "incorrect", "bogus"];
 
 impl Shell {
     /// Records a command that has changed a node's users or passwords.
-    pub(super) fn record_login_change(&mut self, node: u32, args: &[String]) {
+    pub(super) fn record_login_change(&mut self, node: NodeId, args: &[String]) {
         let run = &mut self.rehearsal;
         let accepted = Credential::all_of(&run.world, node).unwrap_or_default();
         run.journal.login_line = run.line;

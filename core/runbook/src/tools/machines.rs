@@ -16,7 +16,7 @@ use vitrine_core::sim::machine::RestartPolicy;
 use vitrine_core::sim::model::{FaultKind, MountSource, Op};
 use vitrine_core::sim::world::World;
 use vitrine_data::runbook::Topic;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
@@ -38,7 +38,7 @@ pub enum Until {
 
 impl Shell {
     /// Returns the nodes that a systemd unit or a pkill pattern refers to.
-    pub(super) fn nodes_for_unit(&self, text: &str) -> Result<Vec<u32>, String> {
+    pub(super) fn nodes_for_unit(&self, text: &str) -> Result<Vec<NodeId>, String> {
         let is_redis = ["redis", "valkey", "sentinel", ":"].iter().any(|word| text.contains(word))
             || text.parse::<u16>().is_ok();
         if !is_redis || NOT_SERVERS.split(' ').any(|part| text.contains(part)) {
@@ -50,7 +50,7 @@ impl Shell {
 
     /// Starts the nodes that are not running. With [`Until::Loaded`], blocks until they have loaded their data, as
     /// systemd does.
-    pub(super) async fn start(&mut self, nodes: &[u32], until: Until) -> Run {
+    pub(super) async fn start(&mut self, nodes: &[NodeId], until: Until) -> Run {
         self.rehearsal.begin_step();
         for &node in nodes {
             let name = self.rehearsal.name(node);
@@ -92,12 +92,12 @@ impl Shell {
     }
 
     /// Sends a signal to the nodes that have a process. The status is 1 if none has.
-    pub(super) fn signal(&mut self, nodes: &[u32], signal: &str) -> Run {
+    pub(super) fn signal(&mut self, nodes: &[NodeId], signal: &str) -> Run {
         self.send_signal(nodes, signal, Sender::Operator)
     }
 
     /// Like [`Shell::signal`]. If the sender is the nodes' supervisor, it does not restart them.
-    pub(super) fn send_signal(&mut self, nodes: &[u32], signal: &str, sender: Sender) -> Run {
+    pub(super) fn send_signal(&mut self, nodes: &[NodeId], signal: &str, sender: Sender) -> Run {
         let mut status = 1;
         for &number in nodes {
             let Some(entry) = self.rehearsal.world.node_entry(number) else { continue };
@@ -256,7 +256,7 @@ impl Shell {
         }
 
         self.stop(&nodes, Grace::Usual(SYSTEMD_US)).await?;
-        let supervisor = |&node: &u32| vitrine_lab::scale::machine(&self.rehearsal.world, node).supervisor;
+        let supervisor = |&node: &NodeId| vitrine_lab::scale::machine(&self.rehearsal.world, node).supervisor;
         let after_boot = if nodes.iter().filter_map(supervisor).all(|it| it.restart == RestartPolicy::Always)
         {
             "starts its servers"

@@ -9,6 +9,7 @@ use crate::dataset::{Dataset, MARKER_PREFIX};
 use crate::shell::Shell;
 use crate::workspace::connections::Session;
 use vitrine_core::store::slot::key_slot;
+use vitrine_data::NodeId;
 use vitrine_data::login::Login;
 use vitrine_data::runbook::GoalKind;
 use vitrine_files::login::logins_of;
@@ -20,7 +21,7 @@ const NAMES_MAX: u32 = 500_000;
 impl Shell {
     /// Sends a command on behalf of the check, so it causes no finding. Tries the operator's login, then the
     /// application's. Returns the first error reply if both fail.
-    pub(super) async fn send_own(&mut self, node: u32, args: &[String]) -> Run<Option<String>> {
+    pub(super) async fn send_own(&mut self, node: NodeId, args: &[String]) -> Run<Option<String>> {
         let logins = logins_of(&self.rehearsal.world, node);
         let mut error = None;
         for Login { user, password } in [logins.operator, logins.client] {
@@ -39,7 +40,7 @@ impl Shell {
     }
 
     /// Sets a master's marker to the current time. Returns whether the write succeeded.
-    pub(super) async fn write_marker(&mut self, node: u32) -> Run<bool> {
+    pub(super) async fn write_marker(&mut self, node: NodeId) -> Run<bool> {
         let Some(server) = self.rehearsal.world.node_at(node) else { return Ok(false) };
         let is_served = |name: &String| {
             server.cluster().is_none_or(|it| it.myself().slots.contains(key_slot(name.as_bytes())))
@@ -66,7 +67,7 @@ impl Shell {
     }
 
     /// Makes a node's live data differ from the backups that were made of it.
-    pub(super) async fn diverge(&mut self, node: u32) -> Run<()> {
+    pub(super) async fn diverge(&mut self, node: NodeId) -> Run<()> {
         let master = self.rehearsal.master_of(node);
         if self.write_marker(master).await? {
             self.rehearsal.journal.diverged.insert(master);

@@ -11,8 +11,8 @@ use crate::shell::Shell;
 use crate::words::clipped;
 use crate::workspace::hosts::{Place, has_process};
 use crate::workspace::upgrades::Package;
-use vitrine_data::SECOND_US;
 use vitrine_data::runbook::Topic;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_files::word_list::is_in;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
@@ -23,7 +23,7 @@ const PURGE_NOT_SIMULATED: &str = "A purge deletes the server's configuration, a
 const NEW_CONF_NOT_SIMULATED: &str = "This replaces the server's configuration with the package's default, which is not simulated. Use `--force-confold`.";
 
 impl Shell {
-    fn starts_of(&self, node: u32) -> u32 {
+    fn starts_of(&self, node: NodeId) -> u32 {
         self.rehearsal.world.node_entry(node).map_or(0, |entry| entry.starts)
     }
 
@@ -93,7 +93,7 @@ impl Shell {
     }
 
     /// Records which nodes lose or regain their package. An upgrade skips those that remain without it.
-    fn track_removals(&mut self, nodes: &mut Vec<u32>, change: &PackageChange) {
+    fn track_removals(&mut self, nodes: &mut Vec<NodeId>, change: &PackageChange) {
         nodes.retain(|&node| {
             let is_added = self.rehearsal.world.program_of(node).is_some_and(|it| change.adds.contains(&it));
             let named = change.release.filter(|_| !change.migrates).map(|it| it.is_valkey);
@@ -110,7 +110,7 @@ impl Shell {
     }
 
     /// Returns whether a node's package was removed: that of the product in `name`, or else of its own.
-    pub(super) fn lacks_package(&self, node: u32, name: &str) -> bool {
+    pub(super) fn lacks_package(&self, node: NodeId, name: &str) -> bool {
         let upgrades = &self.files.upgrades;
         let runs_valkey = self.installed_release(node).is_valkey;
         let is_valkey = name.contains("valkey") || (runs_valkey && !name.contains("redis"));
@@ -124,7 +124,7 @@ impl Shell {
     }
 
     /// Fails the start of a unit or a program whose package was removed.
-    pub(super) fn fail_if_removed(&mut self, nodes: &[u32], name: &str, status: i32) -> Option<Run> {
+    pub(super) fn fail_if_removed(&mut self, nodes: &[NodeId], name: &str, status: i32) -> Option<Run> {
         let node = *nodes.iter().find(|&&node| self.lacks_package(node, name))?;
         let text = format!(
             "`{}` cannot start on {}, because its package was removed.",

@@ -15,7 +15,7 @@ use crate::workspace::location::parent;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::size::SizeTask;
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_kubernetes::container::redis_cli::Invocation;
 use vitrine_shell::file_tools::{IS_DIRECTORY, NOT_FOUND};
 use vitrine_shell::{Halt, Run};
@@ -92,7 +92,7 @@ impl Shell {
     }
 
     /// Writes a dump that is at `stored` on its node's disk to the script's `path`.
-    fn save_download(&mut self, node: u32, stored: String, path: &str) -> Run {
+    fn save_download(&mut self, node: NodeId, stored: String, path: &str) -> Run {
         let location = self.location(path);
         let data = self.data_at(&location)?;
         let is_folder = path.ends_with(['/', '.'])

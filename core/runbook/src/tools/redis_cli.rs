@@ -16,6 +16,7 @@ use crate::words::clipped;
 use crate::workspace::connections::Session;
 use crate::workspace::hosts::{is_loopback, node_at};
 use vitrine_core::resp::Value;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::container::redis_cli::{self, Invocation, Refusal, csv, is_verbatim, raw};
 use vitrine_shell::streams::Reader;
 use vitrine_shell::{Halt, Run, placeholder_in};
@@ -305,7 +306,7 @@ impl Shell {
         // Resolve the prompt's address to nodes.
         let world = &self.rehearsal.world;
         let open = self.connections.open.clone();
-        let running: Vec<u32> =
+        let running: Vec<NodeId> =
             (0..).zip(world.nodes()).filter(|(_, server)| server.is_some()).map(|(node, _)| node).collect();
         let (host, port) =
             address.rsplit_once(':').map_or((address, None), |(host, port)| (host, Some(port)));
@@ -313,7 +314,7 @@ impl Shell {
         let is_open = |open: &&Session| {
             is_loopback(host) && world.node_entry(open.node).is_some_and(|entry| Some(entry.port) == port)
         };
-        let nodes: Vec<u32> = match (address, open.as_ref().filter(is_open)) {
+        let nodes: Vec<NodeId> = match (address, open.as_ref().filter(is_open)) {
             ("each", _) => running,
             ("cluster", _) => running.into_iter().take(1).collect(),
             (_, Some(open)) => vec![open.node],

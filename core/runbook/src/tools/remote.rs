@@ -13,7 +13,7 @@ use crate::shell::{Scope, Shell};
 use crate::workspace::hosts::{Place, is_loopback, unknown_machine};
 use vitrine_core::sim::Life;
 use vitrine_data::runbook::Topic;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_shell::options::Options;
 use vitrine_shell::streams::Reader;
 use vitrine_shell::{Run, boxed, placeholder_in};
@@ -50,7 +50,7 @@ impl Shell {
         self.scope.place.clone().or_else(only).ok_or_else(|| unknown_machine(world, what))
     }
 
-    pub(super) fn process_state(&self, node: u32) -> Option<Life> {
+    pub(super) fn process_state(&self, node: NodeId) -> Option<Life> {
         self.rehearsal.world.node_entry(node).map(|entry| entry.process)
     }
 

@@ -22,7 +22,7 @@ use vitrine_core::sim::model::Op;
 use vitrine_core::sim::terminal::Answer;
 use vitrine_core::sim::{Life, Target, TermKind, TermLine, World};
 use vitrine_data::runbook::Topic;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_shell::{Halt, Run, placeholder_in};
 
 /// The maximum time that a command may block, in virtual microseconds.
@@ -289,7 +289,7 @@ impl Shell {
     /// Under the `timeout` command, waits for a paused node to resume. A terminal alone would give up after a
     /// second, earlier than redis-cli. The last second is left for the command, which must reach the node
     /// even if it times out.
-    async fn wait_while_paused(&mut self, node: u32) -> Run<()> {
+    async fn wait_while_paused(&mut self, node: NodeId) -> Run<()> {
         let left_us = self.time_left_us();
         if left_us < u64::MAX {
             let runs = |world: &World| world.node_entry(node).is_none_or(|it| it.process != Life::Paused);
@@ -338,7 +338,7 @@ impl Shell {
     }
 
     /// Reports an error reply, unless the script deliberately ignores it.
-    pub(super) fn judge_error(&mut self, node: u32, error: &str, words: &[&str]) {
+    pub(super) fn judge_error(&mut self, node: NodeId, error: &str, words: &[&str]) {
         if self.or_true_depth > 0 {
             return;
         }

@@ -12,7 +12,7 @@ use vitrine_core::sim::machine::{Machine, MachineChange, MachinePart, RestartPol
 use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::{Life, World};
 use vitrine_data::runbook::Topic;
-use vitrine_data::{Level, SECOND_US};
+use vitrine_data::{Level, NodeId, SECOND_US};
 use vitrine_lab::scale::{machine, size};
 use vitrine_shell::Run;
 
@@ -34,7 +34,7 @@ impl Grace {
         seconds.map_or(Grace::Usual(usual_us), |it| Grace::Given((it as u64).saturating_mul(SECOND_US)))
     }
 
-    fn us(self, world: &World, node: u32) -> u64 {
+    fn us(self, world: &World, node: NodeId) -> u64 {
         match self {
             Grace::Given(us) => us.min(NEVER_US),
             Grace::Usual(us) => machine(world, node).supervisor.map_or(us, |it| it.stop_timeout_us),
@@ -51,7 +51,12 @@ pub enum Sender {
 
 impl Shell {
     /// Changes a node's supervisor, applies an action, and restores the supervisor.
-    fn act_supervised(&mut self, node: u32, action: Option<Op>, change: impl Fn(&mut Supervisor)) -> Run<()> {
+    fn act_supervised(
+        &mut self,
+        node: NodeId,
+        action: Option<Op>,
+        change: impl Fn(&mut Supervisor),
+    ) -> Run<()> {
         let name = self.rehearsal.name(node);
         let original = machine(&self.rehearsal.world, node);
         let mut temporary = original;
@@ -70,7 +75,7 @@ impl Shell {
 
     /// Sends SIGTERM, with no SIGKILL to follow. If the operator sends it, `restart: always` starts the
     /// server again.
-    pub(super) fn terminate(&mut self, node: u32, sender: Sender) -> Run<()> {
+    pub(super) fn terminate(&mut self, node: NodeId, sender: Sender) -> Run<()> {
         let supervisor = machine(&self.rehearsal.world, node).supervisor;
         let name = self.rehearsal.name(node);
         let action = if supervisor.is_some_and(|it| it.restart == RestartPolicy::Always)
@@ -84,7 +89,7 @@ impl Shell {
     }
 
     /// Sends SIGKILL. Docker does not restart a container that it has killed itself.
-    pub(super) fn kill_process(&mut self, node: u32, sender: Sender) -> Run<()> {
+    pub(super) fn kill_process(&mut self, node: NodeId, sender: Sender) -> Run<()> {
         let action = FaultKind::Kill { node: self.rehearsal.name(node) }.now();
         self.act_supervised(node, Some(action), |it| {
             it.restart = if sender == Sender::Supervisor { RestartPolicy::No } else { it.restart }
@@ -92,7 +97,7 @@ impl Shell {
     }
 
     /// Cancels the restart that a supervisor has planned for a node that is down.
-    fn cancel_restart(&mut self, node: u32) -> Run<()> {
+    fn cancel_restart(&mut self, node: NodeId) -> Run<()> {
         let name = self.rehearsal.name(node);
         if self.rehearsal.world.supervisor_view(&name).is_some_and(|view| view.next_start_us.is_some()) {
             self.act_supervised(node, None, |supervisor| {
@@ -104,12 +109,12 @@ impl Shell {
     }
 
     /// Sends SIGTERM, and SIGKILL to each process that is still running after its grace period.
-    pub(super) async fn stop(&mut self, nodes: &[u32], grace: Grace) -> Run<()> {
+    pub(super) async fn stop(&mut self, nodes: &[NodeId], grace: Grace) -> Run<()> {
         nodes.iter().try_for_each(|&node| self.cancel_restart(node))?;
         self.send_signal(nodes, "TERM", Sender::Supervisor)?;
 
         let began_us = self.rehearsal.now_us();
-        let mut waits: Vec<(u64, u32)> =
+        let mut waits: Vec<(u64, NodeId)> =
             nodes.iter().map(|&node| (grace.us(&self.rehearsal.world, node), node)).collect();
         waits.order_by(Ord::cmp);
         for (grace_us, node) in waits {
@@ -124,7 +129,7 @@ impl Shell {
         Ok(())
     }
 
-    fn report_killed(&mut self, node: u32, grace_us: u64) {
+    fn report_killed(&mut self, node: NodeId, grace_us: u64) {
         let world = &self.rehearsal.world;
         let is_running = world.node_entry(node).is_some_and(|entry| entry.process == Life::Running);
         let saves = is_running && world.node_at(node).is_some_and(|it| !it.config().save.is_empty());

@@ -9,6 +9,7 @@ use super::supervisors::Grace;
 use crate::shell::Shell;
 use crate::workspace::hosts::resolve_each;
 use vitrine_core::sim::Life;
+use vitrine_data::NodeId;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
@@ -93,7 +94,7 @@ impl Shell {
         unknown.and(status)
     }
 
-    fn describe_units(&mut self, verb: &str, options: &Options<'_>, nodes: &[u32]) -> Run {
+    fn describe_units(&mut self, verb: &str, options: &Options<'_>, nodes: &[NodeId]) -> Run {
         let mut text = String::new();
         let mut has_asked_state = Vec::new();
         for &node in nodes {

@@ -26,8 +26,8 @@ use crate::workspace::upgrades::{ImageEdit, Upgrades};
 use vitrine_core::sim::model::{Op, Restored};
 use vitrine_core::sim::stored;
 use vitrine_core::version::{Behavior, Version};
-use vitrine_data::Level;
 use vitrine_data::runbook::{Finding, Topic};
+use vitrine_data::{Level, NodeId};
 use vitrine_files::path::file_name;
 use vitrine_files::release::Release;
 use vitrine_kubernetes::image::Image;
@@ -95,17 +95,17 @@ impl Shell {
     }
 
     /// Returns the version that a node would start as.
-    pub(super) fn installed(&self, node: u32) -> Version {
+    pub(super) fn installed(&self, node: NodeId) -> Version {
         self.rehearsal.world.installed_version(node).unwrap_or_default()
     }
 
     /// Returns whether Redis and Valkey are both installed on a node's machine.
-    pub(super) fn has_other_product(&self, node: u32) -> bool {
+    pub(super) fn has_other_product(&self, node: NodeId) -> bool {
         self.files.upgrades.beside.contains_key(&node)
     }
 
     /// Returns the release that a node would start as.
-    pub(super) fn installed_release(&self, node: u32) -> Release {
+    pub(super) fn installed_release(&self, node: NodeId) -> Release {
         self.rehearsal.release_of(node, self.installed(node))
     }
 
@@ -115,7 +115,7 @@ impl Shell {
     }
 
     /// Makes a node start as this release from now on, with the files that it has.
-    fn install(&mut self, node: u32, release: Release) -> Run<()> {
+    fn install(&mut self, node: NodeId, release: Release) -> Run<()> {
         let old = self.installed_release(node);
         let version = self.rehearsal.change_release(node, old, release);
         if self.installed(node) == version {
@@ -144,7 +144,7 @@ impl Shell {
     }
 
     /// Installs a release, and says so if only a nearby version is simulated.
-    pub(super) fn install_release(&mut self, nodes: &[u32], release: Release) -> Run<()> {
+    pub(super) fn install_release(&mut self, nodes: &[NodeId], release: Release) -> Run<()> {
         if !release.is_simulated() && !nodes.is_empty() {
             let advice = "Apart from RDB formats, commands and directives, differences between releases that are simulated as one version are not checked.";
             self.rehearsal.assume(Topic::Process, release.explain("This line"), advice);
@@ -166,7 +166,7 @@ impl Shell {
     /// Drops from `nodes` those that run another product than the package's `release`: a Valkey package does
     /// not affect a running Redis. The package is recorded in `beside` for them, unless the command `removes`
     /// (uninstalls) it.
-    pub(super) fn leave_other_product(&mut self, nodes: &mut Vec<u32>, release: Release, removes: bool) {
+    pub(super) fn leave_other_product(&mut self, nodes: &mut Vec<NodeId>, release: Release, removes: bool) {
         for node in std::mem::take(nodes) {
             if !self.changes_product() || self.installed_release(node).is_valkey == release.is_valkey {
                 nodes.push(node);
@@ -178,10 +178,10 @@ impl Shell {
     }
 
     /// Installs a package. Returns whether it names a version, or another product than the nodes run.
-    pub(super) fn install_package(&mut self, nodes: &[u32], release: Option<Release>) -> Run<bool> {
+    pub(super) fn install_package(&mut self, nodes: &[NodeId], release: Option<Release>) -> Run<bool> {
         // The new package replaces the one that these nodes would have returned to.
         self.files.upgrades.packaged.retain(|node, _| !nodes.contains(node));
-        let is_redis = |node: &u32| !self.installed_release(*node).is_valkey;
+        let is_redis = |node: &NodeId| !self.installed_release(*node).is_valkey;
         match release.filter(|it| it.major.is_some() || (it.is_valkey && nodes.iter().any(is_redis))) {
             Some(release) => {
                 self.check_series(release);
@@ -192,7 +192,7 @@ impl Shell {
     }
 
     /// Switches stopped nodes to the product that a program or a unit is named after.
-    pub(super) fn choose_program(&mut self, nodes: &[u32], name: &str) -> Run<()> {
+    pub(super) fn choose_program(&mut self, nodes: &[NodeId], name: &str) -> Run<()> {
         let wants_valkey = name.contains("valkey");
         for &node in nodes {
             if has_process(&self.rehearsal.world, node) {
@@ -241,7 +241,7 @@ impl Shell {
         let Some(release) = Release::of_image(image) else { return Ok(false) };
 
         // Apply the script to each node's `image:` line. A node without a known image is assumed to match.
-        let nodes: Vec<u32> = self.rehearsal.world.present_nodes().iter().map(|it| it.0).collect();
+        let nodes: Vec<NodeId> = self.rehearsal.world.present_nodes().iter().map(|it| it.0).collect();
         let mut has_matched = false;
         let mut is_assumed = false;
         for node in nodes {
@@ -279,13 +279,13 @@ impl Shell {
     }
 
     /// Stops the containers that `docker compose up` recreates because their image has changed.
-    pub(super) async fn use_edited_image(&mut self, nodes: &[u32], grace: Grace) -> Run<()> {
-        let outdated: Vec<(u32, Release)> = nodes
+    pub(super) async fn use_edited_image(&mut self, nodes: &[NodeId], grace: Grace) -> Run<()> {
+        let outdated: Vec<(NodeId, Release)> = nodes
             .iter()
             .filter_map(|node| Some((*node, self.files.upgrades.outdated.remove(node)?.release)))
             .collect();
         if !outdated.is_empty() {
-            let nodes: Vec<u32> = outdated.iter().map(|it| it.0).collect();
+            let nodes: Vec<NodeId> = outdated.iter().map(|it| it.0).collect();
             self.stop(&nodes, grace).await?;
             self.discard_containers(&nodes, AnonymousVolumes::Kept)?;
         }

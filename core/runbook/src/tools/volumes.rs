@@ -9,8 +9,8 @@ use crate::shell::Shell;
 use crate::words::clipped;
 use crate::workspace::location::{FileKey, absolute, is_data_name};
 use vitrine_core::sim::model::{Container, Mount, MountSource};
-use vitrine_data::Level;
 use vitrine_data::runbook::Topic;
+use vitrine_data::{Level, NodeId};
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
@@ -43,7 +43,7 @@ pub enum AnonymousVolumes {
 
 impl Shell {
     /// Returns whether a dump or an AOF is mounted apart from the rest of the data folder.
-    pub(super) fn mounts_data_file(&self, node: u32, container: &Container) -> bool {
+    pub(super) fn mounts_data_file(&self, node: NodeId, container: &Container) -> bool {
         let folder = format!("{}/", container.data_dir.as_deref().unwrap_or_default());
         let mut names = container.mounts.iter().filter_map(|it| it.target.strip_prefix(&folder));
         names.any(|name| is_data_name(name, &self.config_of(node)))
@@ -93,7 +93,7 @@ impl Shell {
 
     /// Discards the writable layers of stopped containers. Only `compose up` keeps their anonymous volumes
     /// (<https://docs.docker.com/reference/cli/docker/compose/up/>).
-    pub(super) fn discard_containers(&mut self, nodes: &[u32], anonymous: AnonymousVolumes) -> Run<()> {
+    pub(super) fn discard_containers(&mut self, nodes: &[NodeId], anonymous: AnonymousVolumes) -> Run<()> {
         let keeps_anonymous = anonymous == AnonymousVolumes::Kept;
         for &node in nodes {
             let container = self.rehearsal.container(node).clone();
@@ -118,7 +118,7 @@ impl Shell {
 
     /// Removes the data volumes for `compose down -v`, which spares external ones
     /// (<https://docs.docker.com/reference/cli/docker/compose/down/>).
-    pub(super) fn remove_project_volumes(&mut self, nodes: &[u32]) -> Run<()> {
+    pub(super) fn remove_project_volumes(&mut self, nodes: &[NodeId]) -> Run<()> {
         for &node in nodes {
             let container = self.rehearsal.container(node);
             let Some(MountSource::Volume(name)) = data_mount(container).map(|it| &it.source) else {

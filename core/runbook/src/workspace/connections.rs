@@ -6,6 +6,7 @@
 
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::terminal::Answer;
+use vitrine_data::NodeId;
 
 /// One invocation of redis-cli.
 #[derive(Clone, Default)]
@@ -15,7 +16,7 @@ pub struct Session {
     pub number: u32,
     /// It stays open while other lines run.
     pub is_interactive: bool,
-    pub node: u32,
+    pub node: NodeId,
     pub user: Option<String>,
     pub password: Option<String>,
     pub database: Option<String>,
@@ -40,7 +41,7 @@ impl Session {
 /// A node has one terminal for interactive sessions, and one for all others.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TerminalKey {
-    pub node: u32,
+    pub node: NodeId,
     pub is_interactive: bool,
 }
 

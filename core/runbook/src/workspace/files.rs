@@ -8,6 +8,7 @@ use super::upgrades::Upgrades;
 use crate::journal::{Storage, StoredCopy};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::machine::Host;
+use vitrine_data::NodeId;
 
 /// What is at a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,7 +27,7 @@ pub enum FileContent {
     Text(String),
     /// A copy of a node's file. It is stored on a node's disk, under a path that Redis does not read.
     Copy {
-        node: u32,
+        node: NodeId,
         path: String,
     },
     /// A file compressed with gzip.
@@ -36,7 +37,7 @@ pub enum FileContent {
 /// A process of a node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Process {
-    pub node: u32,
+    pub node: NodeId,
     pub pid: u32,
 }
 
@@ -57,7 +58,7 @@ pub struct Files {
     /// Where each created copy is stored.
     pub storages: OrdMap<FileKey, Storage>,
     /// The replies to `CONFIG GET dir`, by node.
-    pub reported_dirs: OrdMap<u32, String>,
+    pub reported_dirs: OrdMap<NodeId, String>,
     pub upgrades: Upgrades,
     pub kernels: Kernels,
     /// The processes whose mounted configuration file was replaced on the host.
@@ -76,9 +77,9 @@ pub struct Files {
 #[derive(Default)]
 pub struct Kernels {
     /// Each node's host before the first change. Its settings return at a reboot.
-    pub initial: OrdMap<u32, Host>,
+    pub initial: OrdMap<NodeId, Host>,
     /// For each file with a setting, the nodes on its host.
-    pub files: OrdMap<FileKey, Vec<u32>>,
+    pub files: OrdMap<FileKey, Vec<NodeId>>,
     /// The servers that keep their huge pages until they restart.
-    pub keep_huge_pages: OrdSet<u32>,
+    pub keep_huge_pages: OrdSet<NodeId>,
 }

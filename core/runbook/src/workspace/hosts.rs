@@ -14,6 +14,7 @@ use std::rc::Rc;
 use vitrine_core::sim::ProgramKind;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_shell::Run;
 
 /// The default port of redis-cli.
@@ -26,7 +27,7 @@ pub const LOCALHOST_HINT: &str = "the container that the script runs in";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
     /// The nodes that run there; never empty. A node that was addressed by name comes first.
-    pub nodes: Vec<u32>,
+    pub nodes: Vec<NodeId>,
     /// The place was addressed by a node's name, so that node is the default target.
     is_named: bool,
     /// It is the inside of a container or a pod, not its host.
@@ -76,8 +77,8 @@ fn unknown_place(rehearsal: &Rehearsal, kind: &str, name: &str) -> String {
 
 /// Returns the node whose name equals a text or is part of it: `redis-1.example.org` and `shop-redis-1-1`
 /// both match `redis-1`.
-fn by_name(world: &World, text: &str) -> Option<u32> {
-    let announced = |node: u32| world.node_at(node)?.config().cluster_announce_hostname.clone();
+fn by_name(world: &World, text: &str) -> Option<NodeId> {
+    let announced = |node: NodeId| world.node_at(node)?.config().cluster_announce_hostname.clone();
     let all = world.present_nodes();
     let exact = all.iter().find(|(node, entry)| {
         entry.name.eq_ignore_ascii_case(text)
@@ -104,7 +105,7 @@ fn by_name(world: &World, text: &str) -> Option<u32> {
 }
 
 /// Returns the nodes that are named after a host and their ports, such as `db1-7000` and `db1-7001` for `db1`.
-fn by_host(world: &World, host: &str) -> Vec<u32> {
+fn by_host(world: &World, host: &str) -> Vec<NodeId> {
     let all = world.present_nodes();
     let label = host.split('.').next().unwrap_or(host);
     let fits = |entry: &NodeEntry| {
@@ -117,20 +118,20 @@ fn by_host(world: &World, host: &str) -> Vec<u32> {
 impl Place {
     /// Returns the place with these nodes, if there are any. A name that matches only one node addresses that
     /// node.
-    fn with(nodes: Vec<u32>, has_name: bool) -> Option<Place> {
+    fn with(nodes: Vec<NodeId>, has_name: bool) -> Option<Place> {
         let is_named = has_name && nodes.len() == 1;
         (!nodes.is_empty()).then_some(Place { nodes, is_named, is_container: false, pod: None })
     }
 
     /// Returns the inside of a pod's container. `nodes` are those of the pod, with the container's own first.
-    pub fn in_pod(nodes: Vec<u32>, shell: Rc<PodShell>) -> Place {
+    pub fn in_pod(nodes: Vec<NodeId>, shell: Rc<PodShell>) -> Place {
         Place { nodes, is_named: true, is_container: true, pod: Some(shell) }
     }
 
     /// Finds a machine by a node's name or by an address, with all nodes that share it.
     fn machine(world: &World, host: &str) -> Option<Place> {
         let all = world.present_nodes();
-        let nodes_with_ip = |fits: &dyn Fn(&str) -> bool| -> Vec<u32> {
+        let nodes_with_ip = |fits: &dyn Fn(&str) -> bool| -> Vec<NodeId> {
             all.iter().filter(|(_, entry)| fits(&entry.ip)).map(|(node, _)| *node).collect()
         };
         let Some(named_node) = by_name(world, host) else {
@@ -185,7 +186,7 @@ pub fn node_at(
     here: Option<&Place>,
     host: Option<&str>,
     port: Option<u16>,
-) -> Result<u32, String> {
+) -> Result<NodeId, String> {
     let host = host.unwrap_or("127.0.0.1");
     let target_port = port.unwrap_or(DEFAULT_PORT);
     let world = &rehearsal.world;
@@ -202,9 +203,14 @@ pub fn node_at(
     let place =
         if is_loopback(host) { here.unwrap_or(&everywhere).clone() } else { Place::named(rehearsal, host)? };
     let name_and_port =
-        |node: u32| world.node_entry(node).map(|entry| (entry.name, entry.port)).unwrap_or_default();
+        |node: NodeId| world.node_entry(node).map(|entry| (entry.name, entry.port)).unwrap_or_default();
     let listening = |place: &Place| {
-        place.nodes.iter().copied().filter(|&node| name_and_port(node).1 == target_port).collect::<Vec<u32>>()
+        place
+            .nodes
+            .iter()
+            .copied()
+            .filter(|&node| name_and_port(node).1 == target_port)
+            .collect::<Vec<NodeId>>()
     };
 
     // The host reaches a container through its published ports (https://docs.docker.com/engine/network/port-publishing/).
@@ -245,11 +251,11 @@ pub fn node_at(
 
 /// Returns the nodes at a place that a unit, a pattern or a path refers to: `redis@7001`, `redis-sentinel`,
 /// `/var/lib/redis/7001`.
-pub fn resolve_nodes(world: &World, here: Option<&Place>, text: &str) -> Result<Vec<u32>, String> {
+pub fn resolve_nodes(world: &World, here: Option<&Place>, text: &str) -> Result<Vec<NodeId>, String> {
     let mut all = world.present_nodes();
     all.retain(|node| here.is_none_or(|here| here.nodes.contains(&node)));
-    let pick = |fits: &dyn Fn(u32, &NodeEntry) -> bool| {
-        all.iter().filter(|(node, entry)| fits(*node, entry)).map(|(node, _)| *node).collect::<Vec<u32>>()
+    let pick = |fits: &dyn Fn(NodeId, &NodeEntry) -> bool| {
+        all.iter().filter(|(node, entry)| fits(*node, entry)).map(|(node, _)| *node).collect::<Vec<NodeId>>()
     };
 
     // A port or a node name in the text decides, if it is unique.
@@ -300,8 +306,8 @@ pub fn unknown_machine(world: &World, what: &str) -> String {
 pub fn resolve_each(
     rehearsal: &Rehearsal,
     names: &[String],
-    resolve: impl Fn(&str) -> Result<Vec<u32>, String>,
-) -> (Vec<u32>, Run<()>) {
+    resolve: impl Fn(&str) -> Result<Vec<NodeId>, String>,
+) -> (Vec<NodeId>, Run<()>) {
     let mut nodes = Vec::new();
     let mut unknown = Ok(());
     for name in names {
@@ -318,10 +324,10 @@ pub fn resolve_each(
 
 /// Returns the node whose container has this name, as a list of at most one. The scenario command `add-node …
 /// like` copies the name to the new node, but a real name is unique, so the first node wins.
-fn container_named(rehearsal: &Rehearsal, name: &str) -> Vec<u32> {
+fn container_named(rehearsal: &Rehearsal, name: &str) -> Vec<NodeId> {
     rehearsal.containers_where(|it| it.name.as_deref() == Some(name)).into_iter().take(1).collect()
 }
 
-pub fn has_process(world: &World, node: u32) -> bool {
+pub fn has_process(world: &World, node: NodeId) -> bool {
     world.node_entry(node).is_some_and(|entry| entry.process.has_process())
 }

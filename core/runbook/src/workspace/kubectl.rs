@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::container::Environment;
 use vitrine_kubernetes::image::{Family, Image};
 
@@ -41,7 +42,7 @@ impl PodShell {
 pub struct Forward {
     /// The UID of the pod.
     pub uid: u32,
-    pub node: u32,
+    pub node: NodeId,
 }
 
 /// Why a runbook cannot edit a server's files.

@@ -7,6 +7,7 @@
 use super::hosts::Place;
 use crate::words::file_name;
 use vitrine_core::config::Config;
+use vitrine_data::NodeId;
 use vitrine_files::word_list::is_in;
 use vitrine_kubernetes::path::join;
 use vitrine_shell::matches_glob;
@@ -20,7 +21,7 @@ pub const HELPER_ROOT: &str = "/var/lib/docker/tmp";
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FileKey {
     /// The lowest node number of its machine; `None` for the operator's.
-    pub machine: Option<u32>,
+    pub machine: Option<NodeId>,
     pub path: String,
 }
 

@@ -4,30 +4,32 @@
 //! is Redis or Valkey.
 
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_data::NodeId;
+use vitrine_data::runbook::LineNumber;
 use vitrine_files::release::Release;
 
 /// The package of one product on a node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Package {
-    pub node: u32,
+    pub node: NodeId,
     pub is_valkey: bool,
 }
 
 /// The release of an image, and the line that wrote it into the Compose file.
 pub struct ImageEdit {
     pub release: Release,
-    pub line: u32,
+    pub line: LineNumber,
 }
 
 /// What a runbook has installed or prepared, and not yet started.
 #[derive(Default)]
 pub struct Upgrades {
     /// For each node, the release of the other product on its machine.
-    pub beside: OrdMap<u32, Release>,
+    pub beside: OrdMap<NodeId, Release>,
     /// The images that were written into the Compose file, by node.
-    pub images: OrdMap<u32, String>,
+    pub images: OrdMap<NodeId, String>,
     /// The nodes whose containers were not yet created from those images.
-    pub outdated: OrdMap<u32, ImageEdit>,
+    pub outdated: OrdMap<NodeId, ImageEdit>,
     /// The products whose packages were removed.
     pub uninstalled: OrdSet<String>,
     /// The removed packages, each with the node's start count at the time.
@@ -37,9 +39,9 @@ pub struct Upgrades {
     /// The first server program outside the usual folders whose path has no version.
     pub first_binary: Option<String>,
     /// The installed release of each node that was started from another program.
-    pub packaged: OrdMap<u32, Release>,
+    pub packaged: OrdMap<NodeId, Release>,
     /// The edited images that containers were created from, by node.
-    pub applied: OrdMap<u32, String>,
+    pub applied: OrdMap<NodeId, String>,
     /// During a `docker run`, its image.
     pub client_image: Option<String>,
 }

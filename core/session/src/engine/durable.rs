@@ -14,6 +14,7 @@ use vitrine_core::sim::model::Op;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::zones::Zone;
 use vitrine_core::version::Version;
+use vitrine_data::node_ids;
 use vitrine_protocol::FromWorker;
 
 /// Pending changes above this size, in bytes, are committed at once at any speed. Until then they are a
@@ -30,7 +31,7 @@ pub(super) struct Installation {
 pub(super) fn installations(world: &World) -> Vec<Installation> {
     let installation =
         |node| Installation { version: world.installed_version(node), machine: world.machine_at(node) };
-    (0..world.deployment().nodes.len() as u32).map(installation).collect()
+    node_ids(world).map(installation).collect()
 }
 
 #[derive(Default)]

@@ -12,6 +12,7 @@ use vitrine_core::sim::model::Op;
 use vitrine_core::sim::slot_move::Login;
 use vitrine_core::sim::terminal::{TermKind, TermLine};
 use vitrine_core::sim::trace::Life;
+use vitrine_data::NodeId;
 use vitrine_files::login::logins_of;
 use vitrine_protocol::Answer;
 
@@ -132,7 +133,7 @@ impl Engine {
 
 /// Returns the names of the running nodes that store data, which excludes Sentinels.
 pub(super) fn running_servers(world: &World) -> Vec<String> {
-    let holds_data = |index: u32| world.program_of(index).is_some_and(|program| program.holds_data());
+    let holds_data = |index: NodeId| world.program_of(index).is_some_and(|program| program.holds_data());
     let nodes = (0..).zip(world.node_entries());
     nodes
         .filter(|(index, node)| node.process == Life::Running && holds_data(*index))

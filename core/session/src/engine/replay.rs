@@ -13,6 +13,7 @@ use vitrine_core::sim::language::{Command, Whom};
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::workload::Wait;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_files::login::logins_of;
 use vitrine_protocol::Answer;
 use vitrine_protocol::questions::compare::Change;
@@ -24,7 +25,7 @@ use vitrine_protocol::shared::words::cli_word;
 const LEAD_US: u64 = 1_000_000;
 
 /// Returns the commands that log in to a node, if it requires that, and type these lines.
-pub(super) fn commands_for(world: &World, node: u32, lines: &[String]) -> Vec<Command> {
+pub(super) fn commands_for(world: &World, node: NodeId, lines: &[String]) -> Vec<Command> {
     let login = Some(logins_of(world, node).operator).filter(|login| !login.is_empty());
     let auth = login
         .map(|login| format!("AUTH {} {}", cli_word(login.name(), false), cli_word(&login.password, false)));

@@ -10,6 +10,7 @@ use std::collections::VecDeque;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::view::TapeKind;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 
 /// How much virtual time plays slowly around a moment, and at which speed.
 struct SlowWindow {
@@ -30,7 +31,7 @@ pub(super) struct SlowMotion {
     /// The branch of the history that is replayed.
     run: u32,
     /// A node that the fault affects. The replay begins before anything points to it.
-    node: Option<u32>,
+    node: Option<NodeId>,
     /// The time, speed and play state to return to.
     origin: (u64, f64, bool),
 }
@@ -74,7 +75,7 @@ fn legs(world: &World, impact: &Impact) -> VecDeque<(u64, f64)> {
 }
 
 /// Returns the master that failed after an instant, or else the node of the first action after it.
-fn affected_node(world: &World, since_us: u64) -> Option<u32> {
+fn affected_node(world: &World, since_us: u64) -> Option<NodeId> {
     let failover = Memory::of(world).elections.current().filter(|election| election.began_us >= since_us);
     let changes = world.tape_after(0).filter(|change| change.at_us >= since_us);
     let mut actions = changes.filter(|change| matches!(change.what, TapeKind::Action { .. }));
@@ -82,7 +83,7 @@ fn affected_node(world: &World, since_us: u64) -> Option<u32> {
 }
 
 impl Engine {
-    pub(crate) fn node_in_slow_motion(&self) -> Option<u32> {
+    pub(crate) fn node_in_slow_motion(&self) -> Option<NodeId> {
         self.pace.slow_motion.as_ref()?.node
     }
 

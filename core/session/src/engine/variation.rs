@@ -13,6 +13,7 @@ use crate::memory::impact::Impact;
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::language::{Command, Console, TimeCommand, parse_line, show_name};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::crowd;
 
 /// Pairs of the replicas' lag and the time until the power loss, in milliseconds. Several are tried, because
@@ -23,7 +24,7 @@ const MASTERS_MAX: usize = 3;
 /// The maximum number of events for all trials together.
 const EVENTS_MAX: u64 = 1_000_000;
 
-fn always_syncs(world: &World, node: u32) -> bool {
+fn always_syncs(world: &World, node: NodeId) -> bool {
     directive(world, node, "appendfsync").is_some_and(|policy| policy == "always")
 }
 
@@ -50,7 +51,7 @@ pub fn describe(world: &World, impact: &Impact) -> Option<String> {
 }
 
 /// Returns the commands that delay a master's replication, wait, and cut its power.
-fn candidate(world: &World, master: u32, (lag_ms, wait_ms): (u64, u64)) -> Vec<String> {
+fn candidate(world: &World, master: NodeId, (lag_ms, wait_ms): (u64, u64)) -> Vec<String> {
     let name = |node| show_name(world.name_of_host(node));
     let mut lines = Vec::new();
     if always_syncs(world, master) {
@@ -85,13 +86,13 @@ fn trial(mut world: World, lines: &[String], events_left: &mut u64) -> Option<Wo
 }
 
 /// Returns the commands of a candidate that loses writes. `preferred` is the master that failed last.
-fn search(world: &World, preferred: Option<u32>) -> Option<Vec<String>> {
+fn search(world: &World, preferred: Option<NodeId>) -> Option<Vec<String>> {
     let lost = world.ledger_counts().filter(|_| world.is_under_load())?.lost;
     let latest = world.ledger_entries(|_| true, 100);
     let is_written = |node| latest.iter().any(|entry| entry.write.node == world.name_of_host(node));
 
     // Try masters with recent writes first, and of those the ones with replicas.
-    let mut masters: Vec<u32> = masters(world).collect();
+    let mut masters: Vec<NodeId> = masters(world).collect();
     masters.order_by_key(|&master| {
         (!is_written(master), replicas(world, master).next().is_none(), Some(master) != preferred)
     });

@@ -23,8 +23,8 @@ use vitrine_core::sim::trace::explain::action_words;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::workload::stats::WINDOW_S;
 use vitrine_core::sim::world::World;
-use vitrine_data::SECOND_US;
 use vitrine_data::numbers::names;
+use vitrine_data::{NodeId, SECOND_US, node_ids};
 use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
 use vitrine_protocol::shared::error_codes::has_code;
 
@@ -112,9 +112,9 @@ pub struct Episode {
     /// The first node of each pod that was deleted.
     pub pods: Vec<NodeIndex>,
     /// A replica that lost its master before its first sync had finished.
-    pub unsynced: Option<u32>,
+    pub unsynced: Option<NodeId>,
     /// The replicas that were promoted, unless another has replaced them since.
-    pub heirs: Vec<u32>,
+    pub heirs: Vec<NodeId>,
     /// The error of the first request that failed.
     pub first_error: Option<Rc<str>>,
 }
@@ -124,7 +124,7 @@ pub struct Episode {
 #[derive(Clone, Copy)]
 pub struct Detach {
     pub at_us: u64,
-    pub node: u32,
+    pub node: NodeId,
     pub from: u32,
 }
 
@@ -176,18 +176,18 @@ pub struct Impact {
     /// The latest episode.
     pub episode: Option<Episode>,
     /// When a replica was last promoted, and which.
-    pub promoted: Option<(u64, u32)>,
+    pub promoted: Option<(u64, NodeId)>,
     /// The master that it had replicated.
-    pub replaced: Option<u32>,
+    pub replaced: Option<NodeId>,
     /// The detaches that still last, oldest first. They do not count as promotions.
     pub detaches: Vec<Detach>,
     /// When a master's process last ended, and which.
-    pub master_down: Option<(u64, u32)>,
+    pub master_down: Option<(u64, NodeId)>,
     /// When a fault last ended.
     pub repaired_us: u64,
     pub losses: LossCount,
     /// The nodes of the last fault, if that is a power loss.
-    power_loss_nodes: Vec<u32>,
+    power_loss_nodes: Vec<NodeId>,
     /// For each client, when it was started and how many of its errors are counted.
     counted_errors: OrdMap<u32, (u64, u64)>,
     /// The time up to which the clients' calls have been read.
@@ -291,8 +291,7 @@ impl Impact {
         let has_recovered = episode.pods.is_empty()
             && episode.active_us.max(self.repaired_us) + RECOVERY_US < at_us
             && world.active_faults().is_empty()
-            && (0..world.setup().nodes.len() as u32)
-                .all(|node| world.is_removed(node) || world.trouble_of(node).is_none());
+            && node_ids(world).all(|node| world.is_removed(node) || world.trouble_of(node).is_none());
         // No fault fills a server's `maxmemory`, so an OOM error is never a fault's consequence.
         has_recovered || error.is_some_and(|error| has_code(error, Refusal::Oom.code()))
     }
@@ -388,7 +387,7 @@ impl Impact {
     }
 
     /// Records a change if it is a fault, a repair or a promotion. `followed` has the last master of each node.
-    pub(super) fn follow(&mut self, world: &World, change: &TapeChange, followed: &[Option<u32>]) {
+    pub(super) fn follow(&mut self, world: &World, change: &TapeChange, followed: &[Option<NodeId>]) {
         let at_us = change.at_us;
         match (&change.what, change.node) {
             (TapeKind::Action { action }, _) => self.follow_op(world, action.op(), || action_words(action)),
@@ -459,7 +458,7 @@ impl Impact {
         }
     }
 
-    fn add_promotion(&mut self, world: &World, at_us: u64, node: u32, replaced: u32) {
+    fn add_promotion(&mut self, world: &World, at_us: u64, node: NodeId, replaced: NodeId) {
         let heirs = &mut self.continue_or_begin(world, at_us).heirs;
         heirs.retain(|&heir| heir != node && heir != replaced);
         heirs.push(node);
@@ -467,7 +466,7 @@ impl Impact {
         self.replaced = Some(replaced);
     }
 
-    pub fn is_detached(&self, node: u32) -> bool {
+    pub fn is_detached(&self, node: NodeId) -> bool {
         self.detaches.iter().any(|detach| detach.node == node)
     }
 
@@ -480,7 +479,7 @@ impl Impact {
         }
     }
 
-    pub(super) fn process_ends(&mut self, world: &World, node: u32) {
+    pub(super) fn process_ends(&mut self, world: &World, node: NodeId) {
         if is_master(world, node) {
             self.master_down = Some((world.now_us(), node));
         }
@@ -488,7 +487,7 @@ impl Impact {
 }
 
 /// Returns true if a replica's promotion is a `Detach` and not part of a failover.
-fn is_detach(world: &World, node: u32, master: u32) -> bool {
+fn is_detach(world: &World, node: NodeId, master: NodeId) -> bool {
     let has_automatic_failover = world.is_managed()
         || world.sentinels().next().is_some()
         || world.node_at(node).is_some_and(|server| server.config().cluster_enabled);
@@ -499,7 +498,7 @@ fn is_detach(world: &World, node: u32, master: u32) -> bool {
 }
 
 /// Says that these nodes lost power, as a clause.
-pub fn power_loss_words(world: &World, nodes: &[u32]) -> String {
+pub fn power_loss_words(world: &World, nodes: &[NodeId]) -> String {
     match nodes.len() {
         count @ 3.. if count == world.setup().nodes.len() => format!("All {count} nodes lost power"),
         count @ 5.. => format!("{count} nodes lost power"),
@@ -508,20 +507,20 @@ pub fn power_loss_words(world: &World, nodes: &[u32]) -> String {
 }
 
 /// Lists the names of nodes in alphabetical order.
-pub fn listed(world: &World, nodes: &[u32]) -> String {
+pub fn listed(world: &World, nodes: &[NodeId]) -> String {
     let sorted: OrdSet<&str> = nodes.iter().map(|&node| world.name_of_host(node)).collect();
     names(&Vec::from_iter(sorted))
 }
 
 /// Returns true for a running server that replicates no other.
-pub fn is_master(world: &World, node: u32) -> bool {
+pub fn is_master(world: &World, node: NodeId) -> bool {
     world.program_of(node).is_some_and(|program| program.holds_data())
         && world.node_at(node).is_some_and(|node| node.status().master.is_none())
 }
 
 /// Returns an empty replica whose link has never been up, and whose master is unknown, down or behind a network fault.
-pub fn unsynced_replica(world: &World) -> Option<u32> {
-    (0..world.setup().nodes.len() as u32).find(|&replica| {
+pub fn unsynced_replica(world: &World) -> Option<NodeId> {
+    node_ids(world).find(|&replica| {
         let Some(node) = world.node_at(replica) else { return false };
         let status = node.status();
         let is_new = status.keys == 0

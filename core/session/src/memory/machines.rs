@@ -10,6 +10,7 @@ use vitrine_core::sim::memory::MemoryEventKind;
 use vitrine_core::sim::supervisor::Health;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
 
 /// A link that stays up this long ends a series of failed syncs, in virtual microseconds.
@@ -31,15 +32,15 @@ struct Seen {
 
 /// The last findings for each node that has any.
 #[derive(Clone, Default)]
-pub struct MachineMarks(OrdMap<u32, Seen>);
+pub struct MachineMarks(OrdMap<NodeId, Seen>);
 
-fn mark(world: &World, node: u32, mark: TapeMark, text: &str) -> TapeItem {
+fn mark(world: &World, node: NodeId, mark: TapeMark, text: &str) -> TapeItem {
     TapeItem::Mark { node: Some(node as NodeIndex), at_us: world.now_us(), mark, text: text.replace('`', "") }
 }
 
 impl MachineMarks {
     /// Returns how many of a replica's full syncs in a row have overflowed.
-    pub fn overflows(&self, node: u32) -> u32 {
+    pub fn overflows(&self, node: NodeId) -> u32 {
         self.0.get(&node).map_or(0, |seen| seen.overflows)
     }
 
@@ -68,7 +69,7 @@ impl MachineMarks {
     }
 
     /// Looks at a node that has logged something, or at any node once a second.
-    pub fn look(&mut self, world: &World, node: u32, marks: &mut Vec<TapeItem>) {
+    pub fn look(&mut self, world: &World, node: NodeId, marks: &mut Vec<TapeItem>) {
         let before = self.0.get(&node).copied().unwrap_or_default();
         let name = world.name_of_host(node);
         let mut seen = before;
@@ -102,7 +103,7 @@ impl MachineMarks {
     }
 
     /// Looks at a node that has logged something just now.
-    pub fn read_log(&mut self, world: &World, node: u32, marks: &mut Vec<TapeItem>) {
+    pub fn read_log(&mut self, world: &World, node: NodeId, marks: &mut Vec<TapeItem>) {
         let name = world.name_of_host(node);
         let mut seen = self.0.get(&node).copied().unwrap_or_default();
         let supervisor = world.supervisor_view(name).filter(|view| view.health == Some(Health::Unhealthy));
@@ -121,15 +122,15 @@ impl MachineMarks {
     }
 
     /// Marks the syncing replica that a master's log line reports as disconnected.
-    fn note_overflow(&mut self, world: &World, master: u32, line: &str, marks: &mut Vec<TapeItem>) {
-        let is_dropped = |&node: &u32| {
+    fn note_overflow(&mut self, world: &World, master: NodeId, line: &str, marks: &mut Vec<TapeItem>) {
+        let is_dropped = |&node: &NodeId| {
             let is_syncing =
                 world.node_at(node).and_then(|node| node.status().master).is_some_and(|link| !link.up);
             is_syncing
                 && world.master_followed_by(node) == Some(master)
                 && world.node_entry(node).is_some_and(|entry| line.contains(&format!(" addr={}:", entry.ip)))
         };
-        for node in (0..world.setup().nodes.len() as u32).filter(is_dropped) {
+        for node in node_ids(world).filter(is_dropped) {
             let seen = self.0.entry(node).or_default();
 
             // The same line can be read twice, so count one overflow per instant.
@@ -143,7 +144,7 @@ impl MachineMarks {
         }
     }
 
-    fn store(&mut self, node: u32, seen: Seen) {
+    fn store(&mut self, node: NodeId, seen: Seen) {
         if seen == Seen::default() {
             self.0.remove(&node);
         } else {
@@ -153,7 +154,7 @@ impl MachineMarks {
 }
 
 /// Rewords the mark of a start if the node's supervisor has made it.
-fn name_the_supervisor(world: &World, node: u32, marks: &mut [TapeItem]) {
+fn name_the_supervisor(world: &World, node: NodeId, marks: &mut [TapeItem]) {
     let name = world.name_of_host(node);
     for item in marks {
         if let TapeItem::Mark { node: Some(marked), mark: TapeMark::Restart, text, .. } = item

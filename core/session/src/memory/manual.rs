@@ -10,6 +10,7 @@ use vitrine_collections::OrdMap;
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::event::Event;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
 
 /// A failover counts as slow after waiting this long for one thing, in virtual microseconds.
@@ -33,9 +34,9 @@ struct Failover {
 
 /// The last manual failover of each replica.
 #[derive(Clone, Default)]
-pub struct ManualFailovers(OrdMap<u32, Failover>);
+pub struct ManualFailovers(OrdMap<NodeId, Failover>);
 
-fn in_progress(world: &World, node: u32) -> bool {
+fn in_progress(world: &World, node: NodeId) -> bool {
     let cluster = world.node_at(node).and_then(|node| node.cluster());
     cluster.is_some_and(|cluster| cluster.is_replica() && cluster.manual_failover_in_progress())
 }
@@ -44,7 +45,7 @@ impl ManualFailovers {
     /// Updates the failovers after a simulation step, and adds their reports to the timeline. `logged` has
     /// the nodes that wrote to their logs, as a replica does when it begins or ends a failover. Returns
     /// when to call it again.
-    pub fn look(&mut self, world: &World, logged: &[u32], tape: &mut Vec<TapeItem>) -> u64 {
+    pub fn look(&mut self, world: &World, logged: &[NodeId], tape: &mut Vec<TapeItem>) -> u64 {
         let at_us = world.now_us();
         for &node in logged.iter().filter(|&&node| in_progress(world, node)) {
             if self.0.get(&node).is_none_or(|last| last.ended_us.is_some()) {
@@ -85,7 +86,7 @@ impl ManualFailovers {
     }
 
     /// Returns the reports after `after_us`, each with its replica.
-    pub fn said_after(&self, after_us: u64) -> Vec<(u32, String)> {
+    pub fn said_after(&self, after_us: u64) -> Vec<(NodeId, String)> {
         let reports = self.0.iter().filter_map(|(&node, failover)| Some((node, failover.report.as_ref()?)));
         reports
             .filter(|(_, report)| report.0 > after_us)
@@ -94,12 +95,12 @@ impl ManualFailovers {
     }
 
     /// Returns the report on a node's failover, unless it is older than `since_us`.
-    pub fn outcome(&self, node: u32, since_us: u64) -> Option<String> {
+    pub fn outcome(&self, node: NodeId, since_us: u64) -> Option<String> {
         self.0.get(&node)?.report.clone().filter(|report| report.0 >= since_us).map(|report| report.1)
     }
 
     /// Whether a manual failover of a node ended at this instant.
-    pub fn ended_at(&self, node: u32, at_us: u64) -> bool {
+    pub fn ended_at(&self, node: NodeId, at_us: u64) -> bool {
         self.0.get(&node).is_some_and(|failover| failover.ended_us == Some(at_us))
     }
 }

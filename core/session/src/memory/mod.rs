@@ -35,6 +35,7 @@ use vitrine_core::sim::chunks::Chunks;
 use vitrine_core::sim::recorder::Recorder;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::{Cluster, NodeIndex, TapeItem, TaskKind};
 
 /// The maximum number of timeline items.
@@ -70,7 +71,7 @@ pub struct Memory {
     /// How many items were dropped from the front.
     dropped: usize,
     /// The last master that each node replicated.
-    pub followed: Vec<Option<u32>>,
+    pub followed: Vec<Option<NodeId>>,
     /// For each node, the key whose tag the diagram showed on it when its process last ended.
     pub ended_with: Vec<Option<Rc<[u8]>>>,
 }
@@ -224,7 +225,7 @@ pub fn is_forming(world: &World) -> bool {
 impl Recorder for Memory {
     /// `logged` has the nodes that have just written to their logs. Returns when to be called again at the
     /// latest.
-    fn look(&mut self, world: &World, logged: &[u32]) -> u64 {
+    fn look(&mut self, world: &World, logged: &[NodeId]) -> u64 {
         self.follow_nodes(world);
         self.activity.follow(world);
 
@@ -249,11 +250,11 @@ impl Recorder for Memory {
             self.impact.measure(world);
             self.symptoms.sample(world);
             let has_forgotten = |by: usize, id: &str| {
-                let cluster = world.node_at(by as u32).and_then(|node| node.cluster());
+                let cluster = world.node_at(by as NodeId).and_then(|node| node.cluster());
                 cluster.is_some_and(|cluster| cluster.find(id.as_bytes()).is_none())
             };
             self.lanes.drop_forgotten(has_forgotten, world.now_us(), &mut new_items);
-            (0..self.followed.len() as u32)
+            (0..self.followed.len() as NodeId)
                 .for_each(|index| self.machines.look(world, index, &mut new_items));
         }
 
@@ -273,7 +274,7 @@ impl Recorder for Memory {
         due_us.min(self.samples.due_us()).min(self.storage.look(world, logged)).min(self.trends.look(world))
     }
 
-    fn process_ends(&mut self, world: &World, node: u32) {
+    fn process_ends(&mut self, world: &World, node: NodeId) {
         // A node that was just added may end in its first turn.
         self.follow_nodes(world);
         self.gatherer.note_end(world, node);

@@ -12,6 +12,7 @@ use vitrine_core::event::Event;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
 use vitrine_core::sim::{NodeSetup, ProgramKind};
+use vitrine_data::NodeId;
 use vitrine_protocol::model::{Cluster, Scene};
 
 /// The maximum number of servers in `Scene::Replicas`, and in `Scene::Server`.
@@ -118,7 +119,7 @@ impl Notes {
     }
 
     /// Saves a node's replication state, so that it can be drawn while the node is down.
-    pub fn process_ends(&mut self, world: &World, index: u32) {
+    pub fn process_ends(&mut self, world: &World, index: NodeId) {
         if let (Some(notes), Some(node)) = (self.nodes.get_mut(index as usize), world.node_at(index)) {
             notes.history = Some(Rc::new(History::of(node)));
         }

@@ -16,6 +16,7 @@ use vitrine_core::node::Node;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::Hold;
 
 /// The errors with which a server refuses commands because of its own state.
@@ -270,7 +271,7 @@ impl Symptoms {
     }
 
     /// Saves the state of a process that is ending, and resets the node's counters.
-    pub(super) fn process_ends(&mut self, world: &World, index: u32) {
+    pub(super) fn process_ends(&mut self, world: &World, index: NodeId) {
         let Some(node) = world.node_at(index) else { return };
         let setting = |name: Rc<str>| Some(Setting { value: directive(world, index, &name)?, name });
         let ended = EndedProcess {
@@ -325,7 +326,7 @@ impl Server {
     }
 
     /// Looks for commands that have held up other clients since the poll at `before_us`.
-    fn poll_commands(&mut self, world: &World, index: u32, node: &Node, before_us: u64) {
+    fn poll_commands(&mut self, world: &World, index: NodeId, node: &Node, before_us: u64) {
         let stats = node.stats();
         self.has_client_pause &= node.paused(true);
         if stats.commands_processed == self.commands {
@@ -354,7 +355,7 @@ impl Server {
 
     /// Returns the slowest new command, with its key. The log's times are whole seconds, so it is dated `seen_us`.
     #[inline(never)]
-    fn read_slow_log(&mut self, world: &World, index: u32, seen_us: u64) -> Option<Hold> {
+    fn read_slow_log(&mut self, world: &World, index: NodeId, seen_us: u64) -> Option<Hold> {
         let mut entries = slow_log(world, world.name_of_host(index)).ok()?;
         entries.retain(|entry| Some(entry.id) > self.slow_id);
         self.slow_id = Some(entries.first()?.id);
@@ -405,7 +406,7 @@ pub fn is_overdue(world: &World, at_us: u64) -> bool {
 }
 
 /// Returns a directive's value on a running node.
-pub fn directive(world: &World, node: u32, name: &str) -> Option<String> {
+pub fn directive(world: &World, node: NodeId, name: &str) -> Option<String> {
     let (_, value) = world.node_at(node)?.versioned_config().get(&[name.as_bytes()]).pop()?;
     String::from_utf8(value).ok()
 }

@@ -10,12 +10,13 @@ pub mod marks;
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::kubernetes::{Kind, PodStatus, WorkloadStatus};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::pods::{Kubernetes, Machine, Pod, PodHealth, Workload};
 use vitrine_protocol::model::{Node, NodeIndex};
 
 /// Returns true if a node's workload no longer wants a pod for it.
 #[inline(never)]
-pub fn is_scaled_away(world: &World, node: u32) -> bool {
+pub fn is_scaled_away(world: &World, node: NodeId) -> bool {
     let is_complete = |name: &str| {
         world.pod_workloads().iter().any(|status| status.name == name && status.pods >= status.wanted)
     };

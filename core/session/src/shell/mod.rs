@@ -36,6 +36,7 @@ use std::task::{Context, Poll, Waker};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::{TermLine, World};
+use vitrine_data::NodeId;
 use vitrine_protocol::{TermEntry, TermKind};
 use vitrine_runbook::bash::{Flow, Halt, Host, Run, Scope, State, parse};
 
@@ -80,7 +81,7 @@ pub enum Effect {
     /// Sends the user's next commands to this tab's redis-cli.
     Attach {
         tab: u16,
-        node: u32,
+        node: NodeId,
     },
     /// Refuses the user's next commands, because their redis-cli could not connect.
     Disconnect,
@@ -106,7 +107,7 @@ pub struct Origin {
     /// The tab whose redis-cli it uses.
     pub attached: u16,
     /// The node that this redis-cli is connected to.
-    pub peer: Option<u32>,
+    pub peer: Option<NodeId>,
     pub connection: Connection,
     /// The format of the open file.
     pub editing: Option<Format>,

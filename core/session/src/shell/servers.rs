@@ -10,6 +10,7 @@ use super::launch::{Launch, argument};
 use super::{HOME, Shell};
 use vitrine_core::config::Config;
 use vitrine_core::sim::view::NodeEntry;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_files::path::join;
 use vitrine_runbook::bash::Run;
 
@@ -19,7 +20,7 @@ pub const DEFAULT_PORT: u16 = 6379;
 const LISTED_MAX: usize = 8;
 
 pub struct Server {
-    pub index: u32,
+    pub index: NodeId,
     pub entry: NodeEntry,
     /// `None` for a Sentinel, or if it is down and its file is invalid.
     pub config: Option<Config>,
@@ -84,7 +85,7 @@ pub fn is_loopback(host: &str) -> bool {
 }
 
 impl Shell {
-    pub(super) fn server(&self, index: u32) -> Option<Server> {
+    pub(super) fn server(&self, index: NodeId) -> Option<Server> {
         let world = self.world();
         let entry = world.node_entry(index).filter(|_| !world.is_removed(index))?;
         let conf = world.conf_with_version(index);
@@ -101,7 +102,7 @@ impl Shell {
     }
 
     pub(super) fn servers(&self) -> Vec<Server> {
-        (0..self.world().setup().nodes.len() as u32).filter_map(|index| self.server(index)).collect()
+        node_ids(&self.world()).filter_map(|index| self.server(index)).collect()
     }
 
     pub(super) fn server_named(&self, name: &str) -> Option<Server> {

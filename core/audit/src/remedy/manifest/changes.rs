@@ -14,7 +14,7 @@ use crate::remedy::fields::{field, list};
 use crate::remedy::manifest_change::Change;
 use crate::remedy::text::lines::with_exec;
 use serde_json::json;
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_files::pod_user::user_without_group;
 use vitrine_kubernetes::manifest::fields::{items, kind, name};
 use vitrine_kubernetes::manifest::{Kind, Selector, Source, Value};
@@ -33,7 +33,7 @@ pub fn candidates(advisor: &Advisor, cause: Cause) -> Vec<Remedy> {
     };
     let aof = || advisor.set("enable the append-only file", "appendonly", "yes", |it| !it.appendonly);
     let lacks_readiness_probe =
-        |node: u32| container_of(advisor.world, node).is_some_and(|it| it.1.probes[2].is_none());
+        |node: NodeId| container_of(advisor.world, node).is_some_and(|it| it.1.probes[2].is_none());
     match cause {
         // Without a readiness probe, a rollout leaves the hook no synced replica.
         Cause::NoHandover
@@ -71,7 +71,7 @@ pub fn candidates(advisor: &Advisor, cause: Cause) -> Vec<Remedy> {
 
 impl Draft<'_> {
     /// Applies a change to the workloads of the nodes in `scope`. Returns `None` if it changes nothing.
-    pub(super) fn change(&mut self, change: Change, scope: &[u32]) -> Option<()> {
+    pub(super) fn change(&mut self, change: Change, scope: &[NodeId]) -> Option<()> {
         let before = self.objects.clone();
         let estimate = self.layout.scale.estimate;
         let nodes = match change {
@@ -114,7 +114,7 @@ impl Draft<'_> {
     }
 
     /// Sets `fsGroup` for a server that is not root. Anyone can write to an `emptyDir`, but not to a new claim.
-    fn grant_volume_access(&mut self, node: u32) -> Option<()> {
+    fn grant_volume_access(&mut self, node: NodeId) -> Option<()> {
         let container = self.container(node)?.clone();
         let pod = self.pod_spec(node)?;
         if let Some(user) = user_without_group(pod, &container) {
@@ -124,7 +124,7 @@ impl Draft<'_> {
     }
 
     /// Moves a server's data folder to a PersistentVolumeClaim with room for three times its data.
-    fn claim(&mut self, node: u32) -> Option<()> {
+    fn claim(&mut self, node: NodeId) -> Option<()> {
         let workload = self.workload(node)?;
         let (folder, volume) = data_volume(self.world, node)?;
         let is_shared = workload.kind != Kind::StatefulSet && workload.replicas > 1;
@@ -173,7 +173,7 @@ impl Draft<'_> {
 
     /// Returns a label selector for a node's workload. For a workload of servers, it keeps only the labels
     /// that all server workloads share, so that it matches masters and replicas alike.
-    fn selector(&mut self, node: u32) -> Option<Value> {
+    fn selector(&mut self, node: NodeId) -> Option<Value> {
         let mut labels = self.owner(node)?["spec"]["selector"]["matchLabels"].as_object()?.clone();
         let servers: Vec<_> = self.servers().into_iter().filter_map(|it| self.workload(it)).collect();
         if servers.iter().any(|it| Some(&it.name) == self.workload(node).map(|own| &own.name)) {
@@ -185,7 +185,7 @@ impl Draft<'_> {
     }
 
     /// Adds a required anti-affinity, unless the existing rules already keep the pods apart.
-    fn require_spread(&mut self, node: u32) -> Option<()> {
+    fn require_spread(&mut self, node: NodeId) -> Option<()> {
         let selector = self.selector(node)?;
         let avoids = &self.workload(node)?.template.avoids;
         let mut all = self.world.manifest()?.workloads.iter().map(|it| &it.template.labels);
@@ -198,7 +198,7 @@ impl Draft<'_> {
     }
 
     /// Turns each required anti-affinity into a preferred one.
-    fn prefer_spread(&mut self, node: u32) -> Option<()> {
+    fn prefer_spread(&mut self, node: NodeId) -> Option<()> {
         let Some(rules) = self.pod_spec(node)?.pointer_mut("/affinity/podAntiAffinity") else {
             return Some(());
         };
@@ -210,7 +210,7 @@ impl Draft<'_> {
     }
 
     /// Sets `maxUnavailable: 1` in the workload's PodDisruptionBudget, which is created if needed.
-    fn allow_one_eviction(&mut self, node: u32) -> Option<()> {
+    fn allow_one_eviction(&mut self, node: NodeId) -> Option<()> {
         let workload = self.workload(node)?;
         let selector = self.selector(node);
         let budgets = &self.world.manifest()?.budgets;

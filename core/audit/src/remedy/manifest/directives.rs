@@ -10,6 +10,7 @@ use crate::directives::conf_line;
 use crate::pods::container_of;
 use crate::remedy::fields::list;
 use crate::remedy::text::lines::{self, LineEdit, is_server};
+use vitrine_data::NodeId;
 use vitrine_kubernetes::image::is_server_argument;
 use vitrine_kubernetes::manifest::fields::{items, kind, name, text};
 use vitrine_kubernetes::manifest::{Source, Value};
@@ -20,7 +21,7 @@ fn is_server_conf(file: &str) -> bool {
 
 impl Draft<'_> {
     /// Returns the ConfigMap files and the commands of a node's pod, each with its file name.
-    fn texts(&mut self, node: u32) -> Vec<(String, &mut String)> {
+    fn texts(&mut self, node: NodeId) -> Vec<(String, &mut String)> {
         let Some(workload) = self.workload(node) else { return Vec::new() };
         let sources = workload.template.volumes.iter().flat_map(|volume| match &volume.source {
             Source::Objects(sources) => &sources[..],
@@ -51,7 +52,7 @@ impl Draft<'_> {
     }
 
     /// Edits the lines of a pod's files and commands, except comments. Returns whether the edit applied to any.
-    pub(super) fn edit_lines(&mut self, node: u32, edit: LineEdit) -> bool {
+    pub(super) fn edit_lines(&mut self, node: NodeId, edit: LineEdit) -> bool {
         let mut has_edited = false;
         for (file, text) in self.texts(node) {
             has_edited |= lines::edit(&file, text, edit);
@@ -60,7 +61,7 @@ impl Draft<'_> {
     }
 
     /// Sets an option on a server's command line, if the container starts it without a shell.
-    pub(super) fn set_argument(&mut self, node: u32, directive: &str, value: &str) -> Option<()> {
+    pub(super) fn set_argument(&mut self, node: NodeId, directive: &str, value: &str) -> Option<()> {
         let original = container_of(self.world, node)?.1;
         let takes_options = original.args.first().is_none_or(|it| is_server_argument(it));
         if !(original.command.is_empty() && takes_options
@@ -81,7 +82,7 @@ impl Draft<'_> {
 
     /// Replaces the directive where it is already set. Otherwise, adds it to the configuration files, the
     /// container's arguments or a script's server command, in that order of preference.
-    pub(super) fn set_directive(&mut self, node: u32, directive: &str, value: &str) -> Option<()> {
+    pub(super) fn set_directive(&mut self, node: NodeId, directive: &str, value: &str) -> Option<()> {
         let option = format!("--{directive}");
         let new = conf_line(directive, value);
         let original = container_of(self.world, node)?.1;
@@ -121,7 +122,7 @@ impl Draft<'_> {
         self.edit_lines(node, &|_, line| lines::with_option(line, &new)).then_some(())
     }
 
-    pub(super) fn set_sentinel_option(&mut self, node: u32, option: &str, value: &str) -> Option<()> {
+    pub(super) fn set_sentinel_option(&mut self, node: NodeId, option: &str, value: &str) -> Option<()> {
         let word = crate::directives::word(value);
         (self.edit_lines(node, &|_, line| lines::with_sentinel_value(line, option, &word))
             || self.edit_lines(node, &|_, line| lines::with_sentinel_option(line, option, &word)))

@@ -9,6 +9,7 @@ use crate::remedy::fields::{field, list};
 use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Op;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::manifest::fields::{kind, name};
 use vitrine_kubernetes::manifest::{Value, Workload};
 use vitrine_lab::layout::Layout;
@@ -23,7 +24,7 @@ pub(super) struct Draft<'a> {
 impl<'a> Draft<'a> {
     /// Keeps the first of these nodes for each container template. The pods of a workload share their
     /// template, so it must be edited only once.
-    pub(super) fn one_per_container(&self, nodes: impl IntoIterator<Item = u32>) -> Vec<u32> {
+    pub(super) fn one_per_container(&self, nodes: impl IntoIterator<Item = NodeId>) -> Vec<NodeId> {
         let keyed = nodes.into_iter().filter_map(|it| Some((self.world.workload_of(it)?, it)));
         let mut first = OrdMap::new();
         for ((workload, container), node) in keyed {
@@ -33,34 +34,34 @@ impl<'a> Draft<'a> {
     }
 
     /// Returns one node for each container template that runs a master or a replica.
-    pub(super) fn servers(&self) -> Vec<u32> {
+    pub(super) fn servers(&self) -> Vec<NodeId> {
         self.one_per_container(self.layout.shards.iter().flat_map(|shard| shard.members()))
     }
 
-    pub(super) fn workload(&self, node: u32) -> Option<&'a Workload> {
+    pub(super) fn workload(&self, node: NodeId) -> Option<&'a Workload> {
         Some(self.world.workload_of(node)?.0)
     }
 
     /// Returns the object that creates a node's pod.
-    pub(super) fn owner(&mut self, node: u32) -> Option<&mut Value> {
+    pub(super) fn owner(&mut self, node: NodeId) -> Option<&mut Value> {
         let wanted = &self.workload(node)?.name;
         let has_pods = |it: &Value| kind(it) == "Pod" || it["spec"]["template"].is_object();
         self.objects.iter_mut().rfind(|it| name(it) == wanted && has_pods(it))
     }
 
-    pub(super) fn pod_spec(&mut self, node: u32) -> Option<&mut Value> {
+    pub(super) fn pod_spec(&mut self, node: NodeId) -> Option<&mut Value> {
         let owner = self.owner(node)?;
         let path = if kind(owner) == "Pod" { "spec" } else { "spec.template.spec" };
         Some(field(owner, path))
     }
 
-    pub(super) fn container(&mut self, node: u32) -> Option<&mut Value> {
+    pub(super) fn container(&mut self, node: NodeId) -> Option<&mut Value> {
         let wanted = &container_of(self.world, node)?.1.name;
         list(self.pod_spec(node)?, "containers").iter_mut().find(|it| it["name"] == *wanted)
     }
 
     /// Adds an object in the namespace of a node's workload.
-    pub(super) fn add_object(&mut self, node: u32, mut object: Value) -> Option<()> {
+    pub(super) fn add_object(&mut self, node: NodeId, mut object: Value) -> Option<()> {
         let namespace = self.owner(node)?["metadata"]["namespace"].clone();
         if !namespace.is_null() {
             object["metadata"]["namespace"] = namespace;
@@ -107,7 +108,7 @@ impl<'a> Draft<'a> {
 
     /// Raises `replicas` for the added nodes. A pod with a sidecar adds a replica and a Sentinel at once.
     pub(super) fn scale(&mut self, edits: &[Edit]) -> Option<()> {
-        let mut added: OrdMap<u32, u32> = OrdMap::new();
+        let mut added: OrdMap<NodeId, u32> = OrdMap::new();
         for edit in edits {
             let template_node = match *edit {
                 // A new pod would not join a cluster, and elsewhere needs an existing replica to copy.
@@ -120,7 +121,7 @@ impl<'a> Draft<'a> {
             };
             *added.entry(template_node).or_default() += 1;
         }
-        let mut added: Vec<(u32, u32)> = added.into_iter().collect();
+        let mut added: Vec<(NodeId, u32)> = added.into_iter().collect();
 
         // If two containers share a workload, the larger count is written last and wins.
         added.order_by_key(|it| it.1);

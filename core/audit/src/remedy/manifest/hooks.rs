@@ -7,7 +7,7 @@ use super::draft::Draft;
 use crate::pods::{container_of, nodes_beside};
 use crate::remedy::fields::{field, list};
 use serde_json::json;
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_files::login::logins_of;
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::{Handler, Kind, Value};
@@ -30,7 +30,7 @@ fn quoted(word: &str) -> String {
 
 impl Draft<'_> {
     /// Returns the redis-cli command with which a script in the container of `from` reaches the port of `to`.
-    fn cli(&self, from: u32, to: u32) -> Option<String> {
+    fn cli(&self, from: NodeId, to: NodeId) -> Option<String> {
         let container = container_of(self.world, from)?.1;
         let login = logins_of(self.world, to).operator;
         let mut cli =
@@ -54,7 +54,7 @@ impl Draft<'_> {
     }
 
     /// Adds a preStop hook that fails over before a master stops.
-    pub(super) fn hand_over(&mut self, node: u32) -> Option<()> {
+    pub(super) fn hand_over(&mut self, node: NodeId) -> Option<()> {
         let shard = self.layout.shards[self.layout.shard_of(node)?].clone();
         let cli = self.cli(node, node)?;
         let mut script =
@@ -96,7 +96,7 @@ impl Draft<'_> {
     }
 
     /// Replaces what a probe does, and keeps its timing.
-    fn set_probe(&mut self, node: u32, key: &str, script: String) -> Option<()> {
+    fn set_probe(&mut self, node: NodeId, key: &str, script: String) -> Option<()> {
         let probe = field(self.container(node)?, key);
         *field(probe, "exec") = shell(script);
         probe.as_object_mut()?.retain(|key, _| !["tcpSocket", "httpGet", "grpc"].contains(&key.as_str()));
@@ -104,7 +104,7 @@ impl Draft<'_> {
     }
 
     /// Makes the readiness probe fail while a replica is not in sync.
-    pub(super) fn probe_sync(&mut self, node: u32) -> Option<()> {
+    pub(super) fn probe_sync(&mut self, node: NodeId) -> Option<()> {
         let script = format!(
             "{} info replication | grep -qE 'role:master|master_link_status:up'\n",
             self.cli(node, node)?
@@ -113,7 +113,7 @@ impl Draft<'_> {
     }
 
     /// Makes the startup and liveness probes also accept LOADING, MASTERDOWN and MISCONF.
-    pub(super) fn accept_any_reply(&mut self, node: u32) -> Option<()> {
+    pub(super) fn accept_any_reply(&mut self, node: NodeId) -> Option<()> {
         let script = format!("{} ping | grep -qE 'PONG|LOADING|MASTERDOWN|MISCONF'\n", self.cli(node, node)?);
         let probes =
             ["startupProbe", "livenessProbe"].into_iter().zip(&container_of(self.world, node)?.1.probes);
@@ -123,7 +123,7 @@ impl Draft<'_> {
     }
 
     /// Adds a postStart hook that sends `CLUSTER MEET` for each peer, which updates a known node's address.
-    pub(super) fn meet_peers(&mut self, node: u32) -> Option<()> {
+    pub(super) fn meet_peers(&mut self, node: NodeId) -> Option<()> {
         let workload = self.workload(node).filter(|it| it.kind == Kind::StatefulSet)?;
         let port = config_of(self.world, node).filter(|config| config.cluster_enabled)?.port;
         let script = format!(
@@ -149,7 +149,7 @@ impl Draft<'_> {
     }
 
     /// Makes a cluster node announce its pod's current IP address.
-    pub(super) fn announce_ip(&mut self, node: u32) -> Option<()> {
+    pub(super) fn announce_ip(&mut self, node: NodeId) -> Option<()> {
         let is_member = config_of(self.world, node)?.cluster_enabled;
         let env = list(self.container(node)?, "env");
         if env.iter().all(|it| it["name"] != "POD_IP") {

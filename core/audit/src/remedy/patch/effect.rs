@@ -12,6 +12,7 @@ use crate::remedy::text::lines::canonical;
 use vitrine_core::config::text::split_args;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Mount;
+use vitrine_data::NodeId;
 
 type Words = Vec<String>;
 
@@ -38,7 +39,7 @@ fn sets(edit: &Edit, line: &[String]) -> bool {
 
 /// Returns whether an edit is in effect in a world's initial configuration.
 pub fn has(world: &World, edit: &Edit) -> bool {
-    let line = |node: u32| {
+    let line = |node: NodeId| {
         directives(&world.setup().nodes[node as usize].conf).into_iter().rfind(|line| sets(edit, line))
     };
     match *edit {

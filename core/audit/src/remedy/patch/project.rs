@@ -11,6 +11,7 @@ use crate::remedy::default_user;
 use crate::remedy::edit::Edit;
 use crate::remedy::text::{lines, yaml};
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::manifest::Value;
 use vitrine_kubernetes::manifest::fields::items;
 
@@ -83,13 +84,13 @@ impl<'a> Project<'a> {
         }
     }
 
-    pub fn origin(&self, node: u32) -> Option<&'a Origin> {
+    pub fn origin(&self, node: NodeId) -> Option<&'a Origin> {
         self.sources.origin(self.world.name_of_host(node))
     }
 
     /// Returns the index in `roots` and the name of the service that sets a key for a node, following
     /// `extends`. If none sets it, returns the service that defines the node.
-    pub fn owner(&self, node: u32, key: &str) -> Option<(usize, String)> {
+    pub fn owner(&self, node: NodeId, key: &str) -> Option<(usize, String)> {
         let service_name = self.origin(node)?.service.as_deref()?;
         let last_root_with =
             |name: &str, key: &str| self.roots.iter().rposition(|it| !it["services"][name][key].is_null());
@@ -109,22 +110,22 @@ impl<'a> Project<'a> {
     }
 
     /// Returns the service in which a key has to change.
-    pub fn service(&mut self, node: u32, key: &str) -> Option<&mut Value> {
+    pub fn service(&mut self, node: NodeId, key: &str) -> Option<&mut Value> {
         let (root, name) = self.owner(node, key)?;
         Some(&mut self.roots[root]["services"][name])
     }
 
     /// Returns the value of a service key, such as `command`, for a node.
-    pub fn get(&mut self, node: u32, key: &str) -> Option<&mut Value> {
+    pub fn get(&mut self, node: NodeId, key: &str) -> Option<&mut Value> {
         self.service(node, key)?.get_mut(key)
     }
 
-    pub fn set(&mut self, node: u32, key: &str, value: Value) -> Option<()> {
+    pub fn set(&mut self, node: NodeId, key: &str, value: Value) -> Option<()> {
         self.service(node, key).map(|service| service[key] = value)
     }
 
     /// Edits the lines of a node's commands, variables, inline configs and files. Returns `None` if none fits.
-    pub fn edit_lines(&mut self, node: u32, edit: lines::LineEdit) -> Option<()> {
+    pub fn edit_lines(&mut self, node: NodeId, edit: lines::LineEdit) -> Option<()> {
         let mut has_applied = false;
         for key in ["command", "entrypoint", "environment"] {
             for text in self.get(node, key).into_iter().flat_map(strings) {

@@ -10,7 +10,7 @@ use crate::remedy::fields::list;
 use serde_json::{Value, json};
 use vitrine_core::sim::machine::MachineChange;
 use vitrine_core::sim::model::Op;
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_kubernetes::manifest::fields::items;
 use vitrine_lab::scale::machine;
 
@@ -29,7 +29,7 @@ fn is_at(mount: &Value, folder: &str) -> bool {
 
 impl Project<'_> {
     /// Mounts a new named volume at a node's data folder.
-    pub fn add_volume(&mut self, node: u32) -> Option<()> {
+    pub fn add_volume(&mut self, node: NodeId) -> Option<()> {
         let container = &self.world.spec(node).container;
         // The containers of a scaled service would share the volume.
         let folder = container.data_dir.as_deref().filter(|_| container.service.is_none())?;
@@ -61,7 +61,7 @@ impl Project<'_> {
     }
 
     /// Moves a mount that was meant for the data, but has the wrong target, to the data folder.
-    pub fn correct_mount(&mut self, node: u32) -> Option<()> {
+    pub fn correct_mount(&mut self, node: NodeId) -> Option<()> {
         let wrong = &misplaced_mount(self.world, node)?.target;
         let folder = self.world.spec(node).container.data_dir.as_ref()?;
         let mount = self.get(node, "volumes")?.as_array_mut()?.iter_mut().find(|it| is_at(it, wrong))?;
@@ -81,7 +81,7 @@ impl Project<'_> {
     }
 
     /// Writes a machine change into the service. Returns `None` if Compose cannot express all of it.
-    pub fn change_machine(&mut self, node: u32, change: &MachineChange) -> Option<()> {
+    pub fn change_machine(&mut self, node: NodeId, change: &MachineChange) -> Option<()> {
         let mut changed = self.world.clone();
         changed
             .apply(Op::SetMachine { node: self.world.name_of_host(node).into(), change: change.clone() })

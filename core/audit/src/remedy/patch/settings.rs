@@ -9,6 +9,7 @@ use super::project::Project;
 use crate::directives::{conf_line, word};
 use crate::remedy::text::lines::{self, canonical, is_server};
 use serde_json::Value;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::manifest::fields::text;
 
 /// Bitnami's variables, without their prefix (github.com/bitnami/containers, the READMEs of redis and redis-sentinel).
@@ -29,12 +30,12 @@ struct Spelling {
 }
 
 impl Project<'_> {
-    fn image(&self, node: u32) -> &str {
+    fn image(&self, node: NodeId) -> &str {
         self.world.spec(node).container.image.as_deref().unwrap_or_default()
     }
 
     /// Returns a variable's full name, such as `REDIS_AOF_ENABLED`, if the node has a Bitnami image.
-    fn bitnami_variable(&self, node: u32, name: &str) -> Option<String> {
+    fn bitnami_variable(&self, node: NodeId, name: &str) -> Option<String> {
         let image = Some(self.image(node)).filter(|it| it.contains("bitnami"))?;
         Some(if image.contains("valkey") {
             format!("VALKEY_{}", name.replace("MASTER", "PRIMARY"))
@@ -44,7 +45,7 @@ impl Project<'_> {
     }
 
     /// Changes or adds a variable. `environment` is either a list of `NAME=VALUE` or a mapping.
-    fn edit_variable(&mut self, node: u32, name: &str, edit: &dyn Fn(&str) -> String) -> Option<()> {
+    fn edit_variable(&mut self, node: NodeId, name: &str, edit: &dyn Fn(&str) -> String) -> Option<()> {
         match &mut self.service(node, "environment")?["environment"] {
             Value::Array(variables) => {
                 let entry = |old: &str| Value::from(format!("{name}={}", edit(old)));
@@ -61,7 +62,7 @@ impl Project<'_> {
     }
 
     /// Sets the Bitnami variable for a setting, if there is one.
-    fn set_variable(&mut self, node: u32, setting: &str, value: &str) -> Option<()> {
+    fn set_variable(&mut self, node: NodeId, setting: &str, value: &str) -> Option<()> {
         let name = self.bitnami_variable(node, VARIABLES.iter().find(|it| it.0 == setting)?.1)?;
         self.edit_variable(node, &name, &|_| value.into())
     }
@@ -102,7 +103,7 @@ impl Project<'_> {
     }
 
     /// Returns a node's command if that is a list of a server's arguments.
-    fn arguments(&mut self, node: u32) -> Option<&mut Vec<Value>> {
+    fn arguments(&mut self, node: NodeId) -> Option<&mut Vec<Value>> {
         let key = if self.get(node, "command").is_some() { "command" } else { "entrypoint" };
         let words = self.get(node, key)?.as_array_mut()?;
         let first = text(words.first()?);
@@ -113,7 +114,7 @@ impl Project<'_> {
 
     /// Adds a directive to the server's command, which may be a list, a string, a script or the image's
     /// default.
-    fn add_option(&mut self, node: u32, directive: &str, value: &str, line: &str) -> Option<()> {
+    fn add_option(&mut self, node: NodeId, directive: &str, value: &str, line: &str) -> Option<()> {
         if let Some(words) = self.arguments(node) {
             lines::set_argument(words, directive, value);
             return Some(());
@@ -143,7 +144,7 @@ impl Project<'_> {
     }
 
     /// Changes a directive where a node already has it. An option overrides the file, which then need not change.
-    fn change_existing(&mut self, node: u32, directive: &str, value: &Spelling) -> Option<()> {
+    fn change_existing(&mut self, node: NodeId, directive: &str, value: &Spelling) -> Option<()> {
         let Spelling { argument, in_line } = value;
         let option = canonical(&format!("--{directive}"));
         let arguments = self.arguments(node);
@@ -156,7 +157,7 @@ impl Project<'_> {
     }
 
     /// Appends a line to a server's configuration file, unless the file has it.
-    fn append_to_conf(&mut self, node: u32, line: &str) -> Option<()> {
+    fn append_to_conf(&mut self, node: NodeId, line: &str) -> Option<()> {
         let origin = self.origin(node)?;
         // A container also reads other files, such as scripts.
         let is_conf = |path: &&String| {
@@ -172,7 +173,7 @@ impl Project<'_> {
     }
 
     /// Sets a server's directive in one place.
-    pub fn set_directive(&mut self, node: u32, place: Place, directive: &str, value: &str) -> Option<()> {
+    pub fn set_directive(&mut self, node: NodeId, place: Place, directive: &str, value: &str) -> Option<()> {
         let value = self.spelling(directive, value)?;
         let line = format!("{directive} {}", value.in_line);
         match place {
@@ -194,7 +195,7 @@ impl Project<'_> {
     /// Sets a Sentinel's option in one place. `group` is the name of the master that it applies to.
     pub fn set_sentinel_option(
         &mut self,
-        node: u32,
+        node: NodeId,
         place: Place,
         group: &str,
         option: &str,

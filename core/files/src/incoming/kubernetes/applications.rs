@@ -38,11 +38,12 @@ use crate::word_list::is_in;
 use vitrine_core::resp;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Gap;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::fields::{items, kind, name, number, text};
 use vitrine_kubernetes::manifest::{Site, Value};
 
-type Endpoints = Result<Vec<Endpoint<u32>>, Failure>;
+type Endpoints = Result<Vec<Endpoint<NodeId>>, Failure>;
 
 /// The `Platform` through which `application::check` sees the Kubernetes cluster.
 struct Cluster<'a> {
@@ -219,7 +220,7 @@ impl Cluster<'_> {
         &self,
         from: &Application,
         address: &Address<'_>,
-        servers: Vec<Endpoint<u32>>,
+        servers: Vec<Endpoint<NodeId>>,
     ) -> Endpoints {
         let (faithful, others): (Vec<_>, Vec<_>) =
             servers.into_iter().partition(|it| is_faithful(self.world, it.id));
@@ -234,7 +235,7 @@ impl Cluster<'_> {
             && self.draft.gaps.iter().all(classes::is_harmless)
     }
 
-    fn has_dns_name(&self, node: u32, host: &str, service: &Value) -> bool {
+    fn has_dns_name(&self, node: NodeId, host: &str, service: &Value) -> bool {
         let Some((pod, (workload, _))) = self.world.pod_of(node).zip(self.world.workload_of(node)) else {
             return false;
         };
@@ -243,7 +244,7 @@ impl Cluster<'_> {
     }
 
     /// Returns whether a server's ports are known, and its pod has no Sentinel or proxy.
-    fn is_only_listener(&self, node: u32) -> bool {
+    fn is_only_listener(&self, node: NodeId) -> bool {
         let is_alone = self.world.workload_of(node).is_some_and(|(workload, own)| {
             workload.template.containers.iter().all(|it| it.name == own || it.image.contains("exporter"))
         });
@@ -254,7 +255,12 @@ impl Cluster<'_> {
     }
 
     /// Fails if a Service has no endpoints. `nodes` have its labels, in any namespace.
-    fn check_selector(&self, address: &Address<'_>, service: &Value, nodes: &[u32]) -> Result<(), Failure> {
+    fn check_selector(
+        &self,
+        address: &Address<'_>,
+        service: &Value,
+        nodes: &[NodeId],
+    ) -> Result<(), Failure> {
         let objects = self.draft.provided.iter().map(|it| &it.object);
         let selected = Vec::from_iter(objects.filter(|it| selects(service, &pod_labels(it))));
         if !service["spec"]["selector"].is_object()
@@ -281,7 +287,7 @@ impl Cluster<'_> {
         client: &Value,
         address: &Address<'_>,
         service: &Value,
-        server: &Endpoint<u32>,
+        server: &Endpoint<NodeId>,
     ) -> Result<(), Failure> {
         let Some(pod) = self.world.pod_of(server.id).filter(|_| !runs_servers(client)) else { return Ok(()) };
         let Some((workload, _)) = self.world.workload_of(server.id) else { return Ok(()) };
@@ -306,7 +312,7 @@ impl Cluster<'_> {
     }
 
     /// Returns a server if it listens on a port of its pod, which is given by name or number.
-    fn endpoint(&self, node: u32, port: &str) -> Option<Endpoint<u32>> {
+    fn endpoint(&self, node: NodeId, port: &str) -> Option<Endpoint<u32>> {
         let (workload, own) = self.world.workload_of(node)?;
         let container = workload.template.containers.iter().find(|it| it.name == own)?;
         let port = workload.template.port(port)?;
@@ -328,12 +334,12 @@ impl Cluster<'_> {
 }
 
 impl Platform for Cluster<'_> {
-    type ServerId = u32;
+    type ServerId = NodeId;
 
     fn connect(&mut self, from: &Application, address: &Address<'_>) -> Endpoints {
         let client = &self.draft.provided[from.id].object;
         if is_loopback(&address.host) && runs_servers(client) {
-            let nodes = 0..self.world.deployment().nodes.len() as u32;
+            let nodes = node_ids(self.world);
             let own =
                 nodes.filter(|&node| self.world.workload_of(node).is_some_and(|it| it.0.name == from.name));
             let servers = own.filter_map(|node| self.endpoint(node, &address.port().to_string()));
@@ -368,11 +374,11 @@ impl Platform for Cluster<'_> {
         }
     }
 
-    fn ask(&mut self, server: &u32, commands: &[Vec<Vec<u8>>]) -> Option<resp::Value> {
+    fn ask(&mut self, server: &NodeId, commands: &[Vec<Vec<u8>>]) -> Option<resp::Value> {
         self.world.peek_as_client(self.world.name_of_host(*server), commands).ok()?.pop()
     }
 
-    fn simulated(&self, server: &u32) -> Option<(&World, &str)> {
+    fn simulated(&self, server: &NodeId) -> Option<(&World, &str)> {
         Some((self.world, self.world.name_of_host(*server)))
     }
 
@@ -393,7 +399,7 @@ impl Platform for Cluster<'_> {
 
     fn lacks_socket(&self, from: &Application, path: &str) -> bool {
         let world = self.world;
-        let mut nodes = 0..world.deployment().nodes.len() as u32;
+        let mut nodes = node_ids(world);
         let is_of_server = nodes.any(|node| application::has_socket(world.spec(node).conf.as_ref(), path));
 
         let client = &self.draft.provided[from.id].object;
@@ -425,7 +431,7 @@ impl Platform for Cluster<'_> {
             return false;
         }
 
-        (0..world.deployment().nodes.len() as u32).any(|node| {
+        node_ids(world).any(|node| {
             let Some((_, container)) = container_of(world, node).filter(|it| it.0.name == from.name) else {
                 return false;
             };
@@ -448,15 +454,15 @@ impl Platform for Cluster<'_> {
         };
         let Some(service) = self.services().find(is_wanted) else { return Some(Vec::new()) };
 
-        let is_selected = |node: u32| world.pod_of(node).is_some_and(|pod| selects(service, &pod.labels));
-        let conf = |node: u32| {
+        let is_selected = |node: NodeId| world.pod_of(node).is_some_and(|pod| selects(service, &pod.labels));
+        let conf = |node: NodeId| {
             (self.is_exact() && is_faithful(world, node)).then(|| world.spec(node).conf.to_string())
         };
         world.sentinels().filter(|&node| is_selected(node)).map(conf).collect()
     }
 
     /// Returns whether Sentinels can demote this master, and nothing could then point its Service at the new one.
-    fn is_fixed_master(&mut self, server: &u32) -> bool {
+    fn is_fixed_master(&mut self, server: &NodeId) -> bool {
         self.is_exact()
             && !self.draft.provided.iter().any(|it| permits_rerouting(&it.object))
             && application::can_be_demoted(self.world, *server)

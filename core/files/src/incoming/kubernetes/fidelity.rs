@@ -5,6 +5,7 @@
 use crate::classes;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::{Gap, GapKind};
+use vitrine_data::NodeId;
 
 /// Returns whether a gap can make the start of a real server differ from the simulated one.
 pub(super) fn may_change_servers(gap: &Gap) -> bool {
@@ -14,6 +15,6 @@ pub(super) fn may_change_servers(gap: &Gap) -> bool {
 }
 
 /// Returns whether a node runs a server with the real one's settings.
-pub(super) fn is_faithful(world: &World, node: u32) -> bool {
+pub(super) fn is_faithful(world: &World, node: NodeId) -> bool {
     world.node_at(node).is_some() && !world.pod_gaps().any(may_change_servers)
 }

@@ -19,6 +19,7 @@ use crate::incoming::lines;
 use crate::release::Release;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::container::is_server_program;
 use vitrine_kubernetes::image::{Family, Image};
 use vitrine_kubernetes::manifest::fields::{items, kind, name, number, text};
@@ -29,7 +30,7 @@ use vitrine_kubernetes::path::is_within;
 pub(super) fn check(draft: &Draft, world: &World, servers: &mut Servers) {
     let config =
         |node| world.node_at(node).filter(|_| is_faithful(world, node)).map(|it| it.config().clone());
-    let configs = Vec::from_iter((0..servers.nodes.len() as u32).map(config));
+    let configs = Vec::from_iter((0..servers.nodes.len() as NodeId).map(config));
     lints::check_settings(servers, &configs);
 
     // The pods of a workload have the same mistakes.
@@ -64,7 +65,7 @@ pub(super) fn check(draft: &Draft, world: &World, servers: &mut Servers) {
 }
 
 /// Reports a setting that the image's real release parses differently from the simulated version.
-fn misread_setting(world: &World, node: u32) -> Option<Remark> {
+fn misread_setting(world: &World, node: NodeId) -> Option<Remark> {
     let (workload, container) = container_of(world, node)?;
     let template = &workload.template;
     let manifest = world.manifest()?;
@@ -86,13 +87,13 @@ fn scripts_of(manifest: &Manifest, template: &Template, container: &Container) -
 }
 
 /// Reports an image that can no longer be pulled, unless a kustomization may replace it.
-fn removed_image(draft: &Draft, world: &World, node: u32) -> Option<Remark> {
+fn removed_image(draft: &Draft, world: &World, node: NodeId) -> Option<Remark> {
     let (_, container) = container_of(world, node)?;
     bitnami::removed_tag(&container.image).filter(|_| !draft.is_kustomized)
 }
 
 /// Reports a command that starts the server without the modules of its image.
-fn unloaded_modules(world: &World, node: u32) -> Option<Remark> {
+fn unloaded_modules(world: &World, node: NodeId) -> Option<Remark> {
     let (workload, container) = container_of(world, node)?;
     let template = &workload.template;
     let manifest = world.manifest()?;
@@ -108,7 +109,7 @@ fn unloaded_modules(world: &World, node: u32) -> Option<Remark> {
 }
 
 /// Reports a password that is meant as a variable or a file's path, which the server takes literally.
-fn misread_password(world: &World, node: u32) -> Option<Remark> {
+fn misread_password(world: &World, node: NodeId) -> Option<Remark> {
     let (_, container) = container_of(world, node)?;
     let variables = world.manifest()?.variables(container, Vec::new(), &|_| String::new());
 
@@ -122,7 +123,7 @@ fn misread_password(world: &World, node: u32) -> Option<Remark> {
 }
 
 /// Reports an old Bitnami image that takes its port from the variable of a Service. The caller has checked `is_faithful`.
-fn linked_port(draft: &Draft, world: &World, node: u32) -> Option<Remark> {
+fn linked_port(draft: &Draft, world: &World, node: NodeId) -> Option<Remark> {
     let (workload, container) = container_of(world, node)?;
     let runs_setup =
         container.command.is_empty() && container.args.first().is_none_or(|it| it.ends_with("/run.sh"));
@@ -146,7 +147,7 @@ fn linked_port(draft: &Draft, world: &World, node: u32) -> Option<Remark> {
 }
 
 /// Returns the mistakes in a server's configuration. The caller has checked `is_faithful`.
-fn server_mistakes(world: &World, node: u32) -> Option<Vec<Remark>> {
+fn server_mistakes(world: &World, node: NodeId) -> Option<Vec<Remark>> {
     let (workload, container) = container_of(world, node)?;
     let template = &workload.template;
     let conf = world.spec(node).conf.to_string();
@@ -247,7 +248,7 @@ fn literal_password(
 }
 
 /// Reports a mounted configuration file. The caller has checked that the command loads none.
-fn unloaded_file(world: &World, node: u32, template: &Template, container: &Container) -> Option<Remark> {
+fn unloaded_file(world: &World, node: NodeId, template: &Template, container: &Container) -> Option<Remark> {
     let words = container.command.iter().chain(&container.args).flat_map(|it| it.split_whitespace());
     let arguments =
         String::from_iter(words.filter_map(|word| word.strip_prefix("--")).flat_map(|name| [name, "\n"]));

@@ -13,6 +13,7 @@ use std::net::IpAddr;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Gap;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_kubernetes::manifest::Value;
 use vitrine_kubernetes::manifest::fields::{kind, name};
 
@@ -21,8 +22,8 @@ const BUS_PORT_OFFSET: u16 = 10_000;
 
 /// A connection that one node opens to another.
 struct Link {
-    from: u32,
-    to: u32,
+    from: NodeId,
+    to: NodeId,
     port: u16,
     /// Whether `from` looks up a host name for it.
     needs_dns: bool,
@@ -63,13 +64,13 @@ pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap
 /// Returns the connections that replicas need, now or after a failover.
 fn replication_links(world: &World, servers: &[Server]) -> Vec<Link> {
     // A large cluster is only planned, so its replicas follow no master in the trial.
-    let master_of = |node: u32| match &servers[node as usize].role {
+    let master_of = |node: NodeId| match &servers[node as usize].role {
         Role::ClusterReplicaOf(master) => world.node_index(master).unwrap_or(node),
         _ => world.master_followed_by(node).unwrap_or(node),
     };
 
     let mut links = Vec::new();
-    for from in nodes(world) {
+    for from in node_ids(world) {
         let Some(server) = world.node_at(from) else { continue };
         if let (Some(to), Some(master)) = (world.master_followed_by(from), server.status().master) {
             links.push(Link { from, to, port: master.port, needs_dns: is_name(&master.host) });
@@ -77,7 +78,7 @@ fn replication_links(world: &World, servers: &[Server]) -> Vec<Link> {
 
         // Any member of a shard can become its master.
         let can_fail_over = server.cluster().is_some() || world.sentinels().next().is_some();
-        for to in nodes(world).filter(|&to| can_fail_over && master_of(to) == master_of(from)) {
+        for to in node_ids(world).filter(|&to| can_fail_over && master_of(to) == master_of(from)) {
             let Some(config) = world.node_at(to).map(|it| it.config()) else { continue };
             let can_be_master = if config.cluster_enabled {
                 !config.cluster_replica_no_failover || to == master_of(from)
@@ -95,7 +96,7 @@ fn replication_links(world: &World, servers: &[Server]) -> Vec<Link> {
 /// Returns the connections of the cluster bus, which links every node to every other.
 fn bus_links(world: &World) -> Vec<Link> {
     let mut members = Vec::new();
-    for node in nodes(world) {
+    for node in node_ids(world) {
         let Some(config) = world.node_at(node).map(|it| it.config()).filter(|it| it.cluster_enabled) else {
             continue;
         };
@@ -133,10 +134,6 @@ fn sentinel_links(world: &World) -> Vec<Link> {
         }
     }
     links
-}
-
-fn nodes(world: &World) -> std::ops::Range<u32> {
-    0..world.deployment().nodes.len() as u32
 }
 
 /// Returns true for a host name, and false for an IP address.
@@ -177,7 +174,7 @@ fn obstacle<'a>(draft: &'a Draft, world: &World, link: &Link) -> Option<(Block<'
     Some((block, text))
 }
 
-fn workload_of<'a>(draft: &'a Draft, world: &World, node: u32) -> Option<&'a Value> {
+fn workload_of<'a>(draft: &'a Draft, world: &World, node: NodeId) -> Option<&'a Value> {
     let (workload, _) = world.workload_of(node)?;
     draft.documents.iter().map(|it| &it.object).find(|it| runs_servers(it) && name(it) == workload.name)
 }

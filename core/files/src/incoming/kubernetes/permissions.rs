@@ -15,6 +15,7 @@ use crate::incoming::lines;
 use crate::path::is_within;
 use crate::pod_user::user_without_group;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::image::{Family, Image};
 use vitrine_kubernetes::manifest::fields::{items, name, number, text};
 use vitrine_kubernetes::manifest::{Container, Mount, Source, Template, Value};
@@ -45,7 +46,7 @@ const FOREIGN_CLAIM: Remark = Remark::fixed(
 );
 
 /// Returns the first permission problem of a node's container, if it has one.
-pub(super) fn check(draft: &Draft, world: &World, node: u32) -> Option<Remark> {
+pub(super) fn check(draft: &Draft, world: &World, node: NodeId) -> Option<Remark> {
     let (workload, container) = container_of(world, node)?;
     if cannot_write_configuration(container) {
         return Some(READ_ONLY_ROOT);

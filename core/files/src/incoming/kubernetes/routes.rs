@@ -3,6 +3,7 @@
 use super::documents::Document;
 use super::workloads::template;
 use vitrine_core::sim::World;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_kubernetes::manifest::fields::{items, kind, labels, name, number, text};
 use vitrine_kubernetes::manifest::{Labels, Selector, Template, Value};
 
@@ -31,8 +32,8 @@ pub(super) fn selects(service: &Value, labels: &Labels) -> bool {
 }
 
 /// Returns the servers and Sentinels in the pods that a Service selects.
-pub(super) fn nodes_behind(world: &World, service: &Value) -> Vec<u32> {
-    let nodes = 0..world.deployment().nodes.len() as u32;
+pub(super) fn nodes_behind(world: &World, service: &Value) -> Vec<NodeId> {
+    let nodes = node_ids(world);
     nodes.filter(|&node| world.pod_of(node).is_some_and(|pod| selects(service, &pod.labels))).collect()
 }
 

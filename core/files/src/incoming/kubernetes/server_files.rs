@@ -12,6 +12,7 @@ use crate::classes;
 use crate::incoming::lines;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Gap;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_kubernetes::container::is_server_program;
 use vitrine_kubernetes::image::{Family, Image, is_server_argument};
 use vitrine_kubernetes::manifest::fields::{items, kind, name};
@@ -32,7 +33,7 @@ pub(super) fn fatal_gaps<'a>(draft: &Draft, world: &'a World) -> Vec<&'a Gap> {
         return gaps;
     }
 
-    let nodes = 0..world.deployment().nodes.len() as u32;
+    let nodes = node_ids(world);
     let servers = Vec::from_iter(nodes.filter_map(|node| ServerFiles::of(world, node)));
     let is_about_path = |gap: &Gap| servers.iter().any(|files| files.required_path(gap).is_some());
     // A command that was skipped, or a file that was not provided, could have created a folder.
@@ -74,7 +75,7 @@ pub(super) struct ServerFiles<'a> {
 
 impl<'a> ServerFiles<'a> {
     /// Returns `None` if the content of the server's image is unknown.
-    pub fn of(world: &'a World, node: u32) -> Option<ServerFiles<'a>> {
+    pub fn of(world: &'a World, node: NodeId) -> Option<ServerFiles<'a>> {
         let (workload, container) = container_of(world, node)?;
         let template = &workload.template;
         let image = Image::of(&container.image);

@@ -8,6 +8,7 @@ use super::workloads::container_of;
 use crate::incoming::lines;
 use std::rc::Rc;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::container::{
     Answer, DockerOptions, Effect, Environment, File, Input, Job, Request, Task,
 };
@@ -18,14 +19,14 @@ const REQUESTS_MAX: u32 = 100;
 
 /// Returns a server's configuration with its real ports, if it has a `tls-port`. Returns `None` as well if its
 /// script needs a peer to get that far.
-pub(super) fn conf_with_tls(world: &World, node: u32) -> Option<String> {
+pub(super) fn conf_with_tls(world: &World, node: NodeId) -> Option<String> {
     let conf = start_conf(world, node)?;
     let tls_port: u16 = lines::value(&conf, &["tls-port"])?.parse().ok()?;
     (tls_port > 0).then_some(conf)
 }
 
 /// Returns the configuration with which a node's container starts its server if no peer answers.
-fn start_conf(world: &World, node: u32) -> Option<String> {
+fn start_conf(world: &World, node: NodeId) -> Option<String> {
     let (_, container) = container_of(world, node)?;
     let pod = world.pod_of(node)?;
     let environment = world.container_environment(&pod.name, &container.name)?;

@@ -25,6 +25,7 @@ use vitrine_collections::OrdSet;
 use vitrine_core::sim::kubernetes::Options;
 use vitrine_core::sim::model::{Deployment, Gap, GapKind, Gaps, NodeSpec};
 use vitrine_core::sim::{ProgramKind, World, stored};
+use vitrine_data::{NodeId, node_ids};
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::fields::{kind, name};
@@ -116,7 +117,7 @@ fn with_sentinels_last(draft: &Draft, world: &World) -> Option<Draft> {
     Some(draft)
 }
 
-fn is_clustered(world: &World, node: u32) -> bool {
+fn is_clustered(world: &World, node: NodeId) -> bool {
     world.node_at(node).is_some_and(|node| node.cluster().is_some())
 }
 
@@ -127,8 +128,9 @@ fn unformed(world: &World) -> Vec<String> {
     if views.any(|view| view.slots_assigned > 0) {
         return Vec::new();
     }
-    let nodes = 0..world.deployment().nodes.len() as u32;
-    let place = |node: u32| world.workload_of(node).map(|(workload, container)| (&workload.name, container));
+    let nodes = node_ids(world);
+    let place =
+        |node: NodeId| world.workload_of(node).map(|(workload, container)| (&workload.name, container));
     let clustered: OrdSet<_> =
         nodes.clone().filter(|&it| is_clustered(world, it)).filter_map(place).collect();
     let members = nodes.filter(|&it| place(it).is_some_and(|place| clustered.contains(&place)));
@@ -161,13 +163,13 @@ fn plan_cluster(servers: &mut Servers, world: &World, mut names: Vec<String>) {
     servers.form(&names, replicas);
 }
 
-fn role_of(world: &World, node: u32) -> Role {
+fn role_of(world: &World, node: NodeId) -> Role {
     if let Some(view) = world.sentinel_view(node) {
         return Role::SentinelOf(words::list(&view.masters.iter().map(|it| &it.name).collect::<Vec<_>>()));
     }
     let Some(server) = world.node_at(node) else { return Role::NotRunning };
     let name = |master| world.name_of_host(master).to_owned();
-    let mut nodes = 0..world.deployment().nodes.len() as u32;
+    let mut nodes = node_ids(world);
     match (world.master_followed_by(node), server.status().master) {
         (Some(master), _) if server.cluster().is_some() => Role::ClusterReplicaOf(name(master)),
         (Some(master), _) => Role::ReplicaOf(name(master)),
@@ -285,7 +287,7 @@ pub(super) fn run(mut draft: Draft) -> Result<Servers, String> {
         let workload = objects.find(|it| name(it) == server.from && super::workloads::runs_servers(it));
         server.sections = draft.sections(&workload.map(|it| Site::of(it, "")).unwrap_or_default());
     }
-    servers.login_hint = (0..servers.nodes.len() as u32).find_map(|node| logins_of(&world, node).hint());
+    servers.login_hint = (0..servers.nodes.len() as NodeId).find_map(|node| logins_of(&world, node).hint());
     note_versions(&mut servers, &world);
 
     let fatal = fatal_gaps(&draft, &world);

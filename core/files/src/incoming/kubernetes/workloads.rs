@@ -2,6 +2,7 @@
 
 use super::foreign::group;
 use vitrine_core::sim::World;
+use vitrine_data::NodeId;
 use vitrine_kubernetes::image::{Family, Image};
 use vitrine_kubernetes::manifest::fields::{items, kind, text};
 use vitrine_kubernetes::manifest::{Container, Value, Workload};
@@ -18,7 +19,7 @@ pub(super) const WORKLOADS: [&str; 8] = [
 ];
 
 /// Returns the workload and the container in which a node runs.
-pub(super) fn container_of(world: &World, node: u32) -> Option<(&Workload, &Container)> {
+pub(super) fn container_of(world: &World, node: NodeId) -> Option<(&Workload, &Container)> {
     let (workload, name) = world.workload_of(node)?;
     let container = workload.template.containers.iter().find(|it| it.name == name)?;
     Some((workload, container))

@@ -17,7 +17,7 @@ use crate::workspace::kubectl::{NO_HOST_FILES, PodShell};
 use std::rc::Rc;
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::kubernetes::PodStatus;
-use vitrine_data::Level;
+use vitrine_data::{Level, NodeId};
 use vitrine_files::word_list::is_in;
 use vitrine_kubernetes::container::{File, Files};
 use vitrine_kubernetes::image::{Family, Image};
@@ -33,7 +33,7 @@ const OWN_PROGRAMS: &str = ". alias base64 cd clear command df du env exec exit 
 const READERS: &str = "dig getent host nslookup";
 
 /// Returns a new shell's variables and working directory in a container. `nodes` are the servers of its pod.
-pub(super) fn scope_of(shell: Rc<PodShell>, nodes: Vec<u32>) -> Scope {
+pub(super) fn scope_of(shell: Rc<PodShell>, nodes: Vec<NodeId>) -> Scope {
     let mut scope = Scope::new();
     scope.export("HOSTNAME", &shell.environment.hostname);
     for (name, value) in &shell.environment.variables {
@@ -72,7 +72,7 @@ impl Shell {
     /// Returns the scope of a new shell in a running container.
     fn scope_in(&self, pod: &PodStatus, container: &str) -> Option<Scope> {
         let status = pod.containers.iter().chain(&pod.init_containers).find(|it| it.name == container)?;
-        let mut nodes: Vec<u32> = pod.containers.iter().filter_map(|it| it.node).collect();
+        let mut nodes: Vec<NodeId> = pod.containers.iter().filter_map(|it| it.node).collect();
         nodes.order_by_key(|&node| Some(node) != status.node);
         let environment = self.rehearsal.world.container_environment(&pod.name, container)?.clone();
         let restarts = status.restarts;

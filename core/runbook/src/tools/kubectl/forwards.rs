@@ -8,6 +8,7 @@ use super::GLOBAL_OPTIONS;
 use super::network::{REFUSED, Route};
 use crate::shell::Shell;
 use crate::workspace::kubectl::Forward;
+use vitrine_data::NodeId;
 use vitrine_data::runbook::Pace;
 use vitrine_files::word_list::is_in;
 use vitrine_shell::Run;
@@ -49,7 +50,7 @@ impl Shell {
             let (local, remote) = pair.split_once(':').unwrap_or((pair, pair));
             let (local, remote) = local.parse::<u16>().ok().zip(remote.parse::<u16>().ok()).ok_or(usage)?;
             let world = &self.rehearsal.world;
-            let listens = |&node: &u32| {
+            let listens = |&node: &NodeId| {
                 let target_port = |name: &str| {
                     let service = world.manifest()?.services.iter().find(|it| it.name == name)?;
                     let port = service.ports.iter().find(|it| it.port == remote)?;
@@ -104,7 +105,7 @@ impl Shell {
         Ok(true)
     }
 
-    fn forwarded_node(&self, port: u16) -> Option<u32> {
+    fn forwarded_node(&self, port: u16) -> Option<NodeId> {
         let forward = self.kubectl.forwards.get(&port)?;
         self.rehearsal.world.pod_of(forward.node).filter(|pod| pod.uid == forward.uid).map(|_| forward.node)
     }

@@ -11,6 +11,7 @@ use crate::programs::HELM_READERS;
 use crate::shell::Shell;
 use crate::words::clipped;
 use vitrine_collections::OrderBy;
+use vitrine_data::NodeId;
 use vitrine_files::word_list::is_in;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
@@ -123,7 +124,7 @@ impl Shell {
     }
 
     /// Skips `--cluster create` if the setup has already formed this cluster from the pods. Returns whether it has.
-    pub(in crate::tools) fn skips_creation(&mut self, nodes: &[u32], args: &[String]) -> bool {
+    pub(in crate::tools) fn skips_creation(&mut self, nodes: &[NodeId], args: &[String]) -> bool {
         let world = &self.rehearsal.world;
         let formation = world.setup().formation.as_ref().filter(|_| world.has_pods());
         let Some(formation) = formation.filter(|_| self.rehearsal.last_step().line == 0) else {
@@ -132,13 +133,13 @@ impl Shell {
 
         let replicas =
             Options::of(args, "cluster-replicas").number("cluster-replicas").ok().flatten().unwrap_or(0);
-        let mut formed: Vec<Option<u32>> = formation
+        let mut formed: Vec<Option<NodeId>> = formation
             .shards
             .iter()
             .flat_map(|shard| &shard.nodes)
             .map(|name| world.node_index(name))
             .collect();
-        let mut named: Vec<Option<u32>> = nodes.iter().copied().map(Some).collect();
+        let mut named: Vec<Option<NodeId>> = nodes.iter().copied().map(Some).collect();
         formed.order();
         named.order();
         let is_same = formed == named && formation.shards.len() == nodes.len() / replicas.saturating_add(1);

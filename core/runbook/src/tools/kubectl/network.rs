@@ -10,6 +10,7 @@ use crate::workspace::hosts::{DEFAULT_PORT, is_loopback, node_at};
 use std::net::IpAddr;
 use vitrine_core::cost::Fix;
 use vitrine_core::host::resolver::{LookupError, TIMEOUT_US};
+use vitrine_data::NodeId;
 use vitrine_shell::{Halt, Run};
 
 const UNKNOWN_NAME: &str = "Name or service not known";
@@ -19,7 +20,7 @@ pub(super) const REFUSED: &str = "Connection refused";
 
 /// Where a connection ends.
 pub enum Route {
-    Node(u32),
+    Node(NodeId),
     /// The connection has failed, and redis-cli exits with 1.
     Failed,
 }
@@ -70,7 +71,7 @@ impl Shell {
             return Ok(None);
         }
 
-        let is_in_this_pod = |&node: &u32| {
+        let is_in_this_pod = |&node: &NodeId| {
             shell
                 .as_ref()
                 .is_none_or(|pod_shell| world.pod_of(node).is_some_and(|it| it.name == pod_shell.pod))
@@ -156,7 +157,7 @@ impl Shell {
         let listener = |(ip, port): &(String, u16)| {
             nodes.iter().find(|(_, entry)| entry.ip == *ip && entry.port == *port).map(|(node, _)| *node)
         };
-        let found: Vec<u32> = endpoints.iter().filter_map(listener).collect();
+        let found: Vec<NodeId> = endpoints.iter().filter_map(listener).collect();
         if shell.is_none() {
             self.assume("The check assumes that this redis-cli runs inside the Kubernetes cluster.", "");
         }

@@ -11,6 +11,7 @@ use crate::memory::impact::Impact;
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::ledger::{CauseKind, Risk};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::questions::compare::{Alternatives, Change, Offers};
 
 /// The maximum time that a failover takes after the failure is detected, in microseconds.
@@ -78,7 +79,7 @@ fn worst_harm(world: &World, impact: &Impact, fails_over: bool) -> Harm {
 }
 
 /// Returns how long a master can be silent before it is considered down. `None` if nothing would replace it.
-fn failure_timeout_ms(world: &World, master: u32) -> Option<u64> {
+fn failure_timeout_ms(world: &World, master: NodeId) -> Option<u64> {
     replicas(world, master).next()?;
     match world.node_at(master)?.cluster() {
         Some(_) => directive(world, master, "cluster-node-timeout")?.parse().ok(),
@@ -89,7 +90,7 @@ fn failure_timeout_ms(world: &World, master: u32) -> Option<u64> {
 }
 
 /// Returns the changes that apply to this setup, and that it does not have yet.
-fn changes(world: &World, master: u32, timeout_ms: Option<u64>) -> Vec<(Harm, Change, &'static str)> {
+fn changes(world: &World, master: NodeId, timeout_ms: Option<u64>) -> Vec<(Harm, Change, &'static str)> {
     let has = |name, value: &str| directive(world, master, name).is_some_and(|text| text == value);
     let config =
         |directives: &[&str]| Change::Config(directives.iter().map(|text| (*text).to_owned()).collect());

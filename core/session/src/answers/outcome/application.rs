@@ -10,6 +10,7 @@ use vitrine_collections::OrdMap;
 use vitrine_core::sim::ledger::{Risk, Status};
 use vitrine_core::sim::workload::Workload;
 use vitrine_core::sim::world::World;
+use vitrine_data::{NodeId, node_ids};
 
 /// Returns the workloads that write, as they were last started, each with its start time.
 pub fn writers(world: &World) -> OrdMap<String, (u64, Box<Workload>)> {
@@ -25,12 +26,12 @@ pub fn running_writers(world: &World) -> OrdMap<String, (u64, Box<Workload>)> {
     all
 }
 
-pub fn masters(world: &World) -> impl Iterator<Item = u32> {
-    (0..world.setup().nodes.len() as u32).filter(|&node| is_master(world, node))
+pub fn masters(world: &World) -> impl Iterator<Item = NodeId> {
+    node_ids(world).filter(|&node| is_master(world, node))
 }
 
 /// Returns the running replicas of a master.
-pub fn replicas(world: &World, master: u32) -> impl Iterator<Item = u32> {
+pub fn replicas(world: &World, master: NodeId) -> impl Iterator<Item = u32> {
     let known = (0..).zip(&Memory::of(world).followed).filter(move |(_, of)| **of == Some(master));
     known.map(|(node, _)| node).filter(move |&node| world.master_followed_by(node) == Some(master))
 }

@@ -13,6 +13,7 @@ use crate::memory::impact::{listed, power_loss_words};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::world::World;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_protocol::model::{SLOTS, crowd};
 use vitrine_protocol::questions::stage::failover::Failovers;
 use vitrine_protocol::shared::words::amount;
@@ -84,9 +85,9 @@ struct Coverage {
     /// The slots whose owner has an ID that no node has had in this run.
     orphaned: u32,
     /// The owners that are down, or are considered to be.
-    failed: Vec<u32>,
+    failed: Vec<NodeId>,
     /// The other owners that reply CLUSTERDOWN.
-    refusing: Vec<u32>,
+    refusing: Vec<NodeId>,
     requires_all: bool,
     allows_reads: bool,
 }
@@ -129,7 +130,7 @@ pub fn unserved_slots(evidence: &Evidence<'_>) -> Option<Finding> {
     // A cluster that is still being created is not down.
     evidence.symptoms.formed_us?;
     let Some(coverage) = Coverage::of(evidence) else {
-        let all = Vec::from_iter(0..evidence.symptoms.servers.len() as u32);
+        let all = Vec::from_iter(0..evidence.symptoms.servers.len() as NodeId);
         return Some(Finding::new(DOWN, troubles(evidence.world, &all)));
     };
     let has_gap = coverage.unassigned + coverage.orphaned > 0 || !coverage.failed.is_empty();
@@ -222,7 +223,7 @@ const FOREIGN_FORMAT: [&str; 2] = ["Can't handle RDB format version", "Wrong sig
 pub fn failed_start(evidence: &Evidence<'_>) -> Option<Finding> {
     let world = evidence.world;
     let mut stopped =
-        (0..evidence.symptoms.servers.len() as u32).filter(|&node| world.node_at(node).is_none());
+        (0..evidence.symptoms.servers.len() as NodeId).filter(|&node| world.node_at(node).is_none());
     stopped.find_map(|index| {
         world.node_entry(index).filter(|entry| entry.since_us >= evidence.impact.since_us())?;
         Some(Finding::new(format!("{}.", world.trouble_of(index)?), exit_reason(world, index)?))
@@ -230,7 +231,7 @@ pub fn failed_start(evidence: &Evidence<'_>) -> Option<Finding> {
 }
 
 /// Explains from its log why a server exited. `None` if it ran out of memory, or logged no reason.
-fn exit_reason(world: &World, index: u32) -> Option<String> {
+fn exit_reason(world: &World, index: NodeId) -> Option<String> {
     // The OOM killer's line is the kernel's. After a restart, the log begins with the old process's shutdown
     // message.
     let entry = world.node_entry(index).filter(|entry| entry.process.memory_words().is_none())?;
@@ -281,21 +282,21 @@ fn why_no_failover(evidence: &Evidence<'_>) -> String {
     unsynced.or_else(|| Some(blocked_failover(evidence)?.title)).unwrap_or_default()
 }
 
-fn has_lost_power(world: &World, node: u32) -> bool {
+fn has_lost_power(world: &World, node: NodeId) -> bool {
     !world.is_removed(node) && world.node_entry(node).is_some_and(|entry| entry.process == Life::PowerLost)
 }
 
 /// Returns a stopped node and, if it lost power, all others without power. They may be why no replica takes over.
-fn stopped_with(world: &World, node: u32) -> Vec<u32> {
+fn stopped_with(world: &World, node: NodeId) -> Vec<u32> {
     if !has_lost_power(world, node) {
         return vec![node];
     }
-    (0..world.setup().nodes.len() as u32).filter(|&other| has_lost_power(world, other)).collect()
+    node_ids(world).filter(|&other| has_lost_power(world, other)).collect()
 }
 
 /// Describes what has stopped these nodes. It reads their process states, so it never blames an unrelated
 /// fault.
-fn troubles(world: &World, nodes: &[u32]) -> String {
+fn troubles(world: &World, nodes: &[NodeId]) -> String {
     let mut stopped = nodes.to_vec();
     stopped.retain(|&node| world.trouble_of(node).is_some());
 

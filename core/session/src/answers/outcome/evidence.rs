@@ -19,6 +19,7 @@ use vitrine_core::node::Node;
 use vitrine_core::sim::app::AppState;
 use vitrine_core::sim::ledger::Summary;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_data::numbers::names;
 
 /// A candidate for the headline.
@@ -63,7 +64,7 @@ pub struct Evidence<'a> {
 /// A Redis server that has a process.
 #[derive(Clone, Copy)]
 pub struct Running<'a> {
-    pub index: u32,
+    pub index: NodeId,
     pub name: &'a str,
     pub node: &'a Node,
     pub history: &'a Server,
@@ -98,7 +99,7 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns a running node that stores data, which excludes Sentinels.
-    pub fn server(&self, index: u32) -> Option<Running<'a>> {
+    pub fn server(&self, index: NodeId) -> Option<Running<'a>> {
         self.world.program_of(index).filter(|program| program.holds_data())?;
         Some(Running {
             index,
@@ -109,7 +110,7 @@ impl<'a> Evidence<'a> {
     }
 
     pub fn servers(&self) -> impl Iterator<Item = Running<'a>> {
-        (0..self.symptoms.servers.len() as u32).filter_map(|index| self.server(index))
+        (0..self.symptoms.servers.len() as NodeId).filter_map(|index| self.server(index))
     }
 
     /// Returns true unless a server is paused or loading.
@@ -214,7 +215,7 @@ impl<'a> Evidence<'a> {
 
         // A list of two failed masters and a list of two heirs could be paired wrongly.
         let followed = &Memory::of(world).followed;
-        let old_master = |heir: u32| Some(world.name_of_host((*followed.get(heir as usize)?)?));
+        let old_master = |heir: NodeId| Some(world.name_of_host((*followed.get(heir as usize)?)?));
         if let [first, second] = episode.heirs[..]
             && let (Some(first_old), Some(second_old)) = (old_master(first), old_master(second))
             && first_old != second_old
@@ -226,7 +227,7 @@ impl<'a> Evidence<'a> {
         }
 
         // The old master is named if no fault of this episode does so.
-        let ended_earlier = |old: u32| {
+        let ended_earlier = |old: NodeId| {
             world.node_at(old).is_none()
                 && impact.master_down.is_some_and(|(at_us, node)| node == old && at_us < episode.at_us)
         };

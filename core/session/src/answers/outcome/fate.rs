@@ -17,8 +17,8 @@ use crate::memory::impact::{Impact, is_master};
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::ledger::{CauseKind, Loss, Risk, Status, Summary};
 use vitrine_core::sim::world::World;
-use vitrine_data::SECOND_US;
 use vitrine_data::numbers::names;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_protocol::shared::words::{amount, key_count, thousands};
 
 /// How many unreplicated writes are inspected.
@@ -382,7 +382,7 @@ fn unreplicated(world: &World) -> Option<Writes> {
     // Under load, the writes in transit change constantly. Neither the warning nor its text may flicker with
     // them.
     let is_writing = !entries.is_empty() || !running_writers(world).is_empty();
-    let is_cut = |&node: &u32| {
+    let is_cut = |&node: &NodeId| {
         is_writing && replicas(world, node).any(|to| !world.faults_between(node, to).is_empty())
     };
     let are_many = entries.len() == INSPECTED_MAX;
@@ -406,7 +406,7 @@ fn unreplicated(world: &World) -> Option<Writes> {
 }
 
 /// Returns true if a master serves an acknowledged write from before an instant.
-fn has_writes_before(world: &World, master: u32, at_us: u64) -> bool {
+fn has_writes_before(world: &World, master: NodeId, at_us: u64) -> bool {
     let batches = world.ledger_reader().map(|reader| reader.batches()).unwrap_or_default();
     batches
         .iter()
@@ -420,7 +420,7 @@ fn kept(world: &World, impact: &Impact, ledger: &Summary) -> Writes {
     }
 
     // Without clients, no reply is on its way, so a master that has loaded its data settles the question.
-    let is_back = |(down_us, node): (u64, u32)| {
+    let is_back = |(down_us, node): (u64, NodeId)| {
         let restart = Memory::of(world).symptoms.servers.get(node as usize).and_then(|server| server.restart);
         down_us >= impact.since_us() && restart.is_some() && is_master(world, node)
     };
@@ -436,7 +436,7 @@ fn kept(world: &World, impact: &Impact, ledger: &Summary) -> Writes {
         return Writes::open(String::new());
     }
 
-    let recent = |event: Option<(u64, u32)>| event.filter(|event| event.0 >= impact.since_us());
+    let recent = |event: Option<(u64, NodeId)>| event.filter(|event| event.0 >= impact.since_us());
     let cause = match (recent(impact.promoted), recent(impact.master_down)) {
         (Some((_, heir)), _) => {
             let is_alone = impact.episode.as_ref().is_some_and(|episode| episode.heirs.len() == 1);
@@ -479,7 +479,7 @@ fn kept(world: &World, impact: &Impact, ledger: &Summary) -> Writes {
 /// Returns true if there are replicas, and each has kept its connection to its master since an instant.
 fn needed_no_resync(world: &World, since_us: u64) -> bool {
     let memory = Memory::of(world);
-    let stayed_up = |node: u32| {
+    let stayed_up = |node: NodeId| {
         let link = world.node_at(node).and_then(|server| server.status().master);
         let resync = memory.symptoms.servers.get(node as usize).and_then(|server| server.resync);
         link.is_some_and(|link| link.up) && resync.is_some_and(|resync| resync.at_us < since_us)
@@ -492,7 +492,7 @@ fn needed_no_resync(world: &World, since_us: u64) -> bool {
 }
 
 /// Returns true if this node's last promotion was a plain CLUSTER FAILOVER.
-fn was_handed_over(world: &World, heir: u32) -> bool {
+fn was_handed_over(world: &World, heir: NodeId) -> bool {
     election_won_by(world, heir).is_some_and(|election| election.trigger == Trigger::Handover)
 }
 

@@ -7,6 +7,7 @@ use crate::memory::Memory;
 use crate::memory::elections::record::{Election, Kind, Trigger};
 use crate::watches::contenders;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::Decider;
 
 /// More promotions than this would not fit the headline.
@@ -24,7 +25,7 @@ pub fn reasons(evidence: &Evidence<'_>) -> String {
     }
 
     let world = evidence.world;
-    let is_standalone = |&heir: &u32| world.node_at(heir).is_some_and(|node| node.cluster().is_none());
+    let is_standalone = |&heir: &NodeId| world.node_at(heir).is_some_and(|node| node.cluster().is_none());
     if evidence.promotes_by_hand() && episode.heirs.iter().all(is_standalone) {
         return BY_HAND.into();
     }
@@ -47,18 +48,18 @@ pub fn reasons(evidence: &Evidence<'_>) -> String {
 }
 
 /// Returns the last election that promoted a node.
-pub fn election_won_by(world: &World, heir: u32) -> Option<&Election> {
+pub fn election_won_by(world: &World, heir: NodeId) -> Option<&Election> {
     let elections = Memory::of(world).elections.all();
     elections.iter().rfind(|election| election.winner() == Some(heir)).map(|election| &**election)
 }
 
-fn elected_by_masters(world: &World, election: &Election, heir: u32) -> Option<String> {
+fn elected_by_masters(world: &World, election: &Election, heir: NodeId) -> Option<String> {
     election.last_of(heir, |kind| matches!(kind, Kind::GetsVote { .. }))?;
     Some(format!("A majority of the {} masters elected {}.", election.rules.voters, world.name_of_host(heir)))
 }
 
 /// Names the Sentinel that led the failover. If `has_room`, also says why it chose this replica.
-fn chosen_by_sentinel(world: &World, election: &Election, heir: u32, has_room: bool) -> Option<String> {
+fn chosen_by_sentinel(world: &World, election: &Election, heir: NodeId, has_room: bool) -> Option<String> {
     let leader = election.facts.iter().rfind(|fact| fact.kind == Kind::Orders { replica: heir })?.node;
     let Kind::Leads { epoch } = election.last_of(leader, |kind| matches!(kind, Kind::Leads { .. }))?.kind
     else {
@@ -76,7 +77,7 @@ fn chosen_by_sentinel(world: &World, election: &Election, heir: u32, has_room: b
 }
 
 /// Returns what decided between the replicas. Only the leader knows, so this is `None` once it has restarted.
-fn criterion(world: &World, election: &Election, leader: u32, epoch: u64) -> Option<Decider> {
+fn criterion(world: &World, election: &Election, leader: NodeId, epoch: u64) -> Option<Decider> {
     let view = world.sentinel_view(leader)?;
     let master = view.masters.iter().find(|master| master.name == *election.target.name)?;
     let choice = master.last_choice.as_ref().filter(|choice| choice.epoch == epoch)?;

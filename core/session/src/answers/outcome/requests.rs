@@ -11,8 +11,8 @@ use crate::memory::Memory;
 use crate::memory::elections::record::{Election, Outcome};
 use crate::memory::impact::Outage;
 use crate::memory::symptoms::{Refusal, SLOW_US};
-use vitrine_data::SECOND_US;
 use vitrine_data::numbers::{bytes, names};
+use vitrine_data::{NodeId, SECOND_US, node_ids};
 use vitrine_protocol::shared::error_codes::has_code;
 use vitrine_protocol::shared::words::{amount, duration, latency, shortened};
 
@@ -202,7 +202,7 @@ pub fn overload(evidence: &Evidence<'_>) -> Option<Finding> {
 }
 
 /// Returns a master's longest wait in microseconds, if the card of waiting requests shows one.
-fn wait_on_card(evidence: &Evidence<'_>, master: u32) -> Option<u64> {
+fn wait_on_card(evidence: &Evidence<'_>, master: NodeId) -> Option<u64> {
     let sampled = &Memory::of(evidence.world).trends.queues;
     queues::close_up(evidence.world, sampled)?;
 
@@ -393,7 +393,7 @@ fn has_passed(evidence: &Evidence<'_>) -> bool {
         && evidence.takeover().is_empty()
         && world.active_faults().is_empty()
         && evidence.servers().any(|server| server.node.is_replica())
-        && (0..world.setup().nodes.len() as u32).all(|node| world.trouble_of(node).is_none())
+        && node_ids(world).all(|node| world.trouble_of(node).is_none())
 }
 
 /// Describes a run in which no client is sending requests. `None` if there is nothing to say.

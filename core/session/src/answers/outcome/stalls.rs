@@ -7,8 +7,9 @@ use super::evidence::{Evidence, Finding, Running, joined};
 use crate::memory::Memory;
 use vitrine_core::sim::model::FaultKind;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 
-fn stalled_disks(world: &World) -> impl Iterator<Item = u32> {
+fn stalled_disks(world: &World) -> impl Iterator<Item = NodeId> {
     world.active_faults().into_iter().filter_map(|it| match it.fault.kind() {
         FaultKind::DiskStall { node } => world.node_index(&node),
         _ => None,
@@ -16,7 +17,7 @@ fn stalled_disks(world: &World) -> impl Iterator<Item = u32> {
 }
 
 /// Returns true if a server's disk has stalled, and not even a client on its own host would get a reply.
-pub fn is_blocked_by_disk(world: &World, node: u32) -> bool {
+pub fn is_blocked_by_disk(world: &World, node: NodeId) -> bool {
     stalled_disks(world).any(|it| it == node) && world.blocker_of(node, node).is_some()
 }
 

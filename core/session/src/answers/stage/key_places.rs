@@ -5,6 +5,7 @@ use std::rc::Rc;
 use vitrine_core::command_table::{Resolved, keys_of, resolve_any};
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::NodeIndex;
 use vitrine_protocol::questions::stage::KeyPlaces;
 use vitrine_protocol::shared::words;
@@ -27,11 +28,11 @@ pub fn places(world: &World) -> Option<KeyPlaces> {
 }
 
 /// Returns the last key, if this node has it.
-pub fn held_by(world: &World, node: u32) -> Option<Rc<[u8]>> {
+pub fn held_by(world: &World, node: NodeId) -> Option<Rc<[u8]>> {
     last_key(world).filter(|key| has(world, node, key)).map(Rc::from)
 }
 
-fn has(world: &World, node: u32, key: &[u8]) -> bool {
+fn has(world: &World, node: NodeId, key: &[u8]) -> bool {
     world.node_at(node).is_some_and(|node| node.databases().iter().any(|db| db.contains(key)))
 }
 

@@ -24,6 +24,7 @@ use line_breaks::escape_line_breaks;
 use std::collections::VecDeque;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::language::{PREFIX, expand};
+use vitrine_data::node_ids;
 use vitrine_protocol::{LINE_BREAK, TermEntry, TermKind};
 
 /// The maximum number of lines that wait in one tab.
@@ -434,7 +435,7 @@ fn explain_cluster_create(engine: &mut Engine, tab: u16, line: &str) {
         return;
     }
     let world = engine.world();
-    let nodes = (0..world.setup().nodes.len() as u32).filter(|node| !world.is_removed(*node));
+    let nodes = node_ids(world).filter(|node| !world.is_removed(*node));
     let local = nodes.filter_map(|node| world.node_entry(node)).filter(|entry| entry.ip == "127.0.0.1");
     let started: Vec<String> = local.map(|entry| entry.port.to_string()).collect();
     let missing: Vec<&str> = line

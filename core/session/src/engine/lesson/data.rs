@@ -16,6 +16,7 @@ use vitrine_core::sim::workload::draw::Op as WorkloadOp;
 use vitrine_core::sim::world::World;
 use vitrine_core::store::Db;
 use vitrine_core::store::slot::key_slot;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_protocol::lesson::text::{Lesson, Task};
 
 /// The maximum number of keys that one snapshot takes from a database. A larger one is sampled evenly.
@@ -61,23 +62,23 @@ pub(super) fn deletes_keys(lesson: &Lesson, step: usize) -> bool {
 
 /// A running master that has loaded its data, and that no Sentinel has replaced.
 struct Master<'a> {
-    index: u32,
+    index: NodeId,
     node: &'a Node,
 }
 
 fn masters(world: &World) -> Vec<Master<'_>> {
-    let master = |index: u32| {
+    let master = |index: NodeId| {
         let node = world.node_at(index)?;
         let status = node.status();
         let is_master = node.cluster().map_or(status.master.is_none(), |cluster| cluster.is_master());
         let is_named = world.named_master(index).is_none_or(|named| named == index);
         (is_master && is_named && !status.loading).then_some(Master { index, node })
     };
-    (0..world.setup().nodes.len() as u32).filter_map(master).collect()
+    node_ids(world).filter_map(master).collect()
 }
 
 /// Returns the master that claims a slot with the greatest config epoch.
-fn owner(masters: &[Master<'_>], slot: u16) -> Option<u32> {
+fn owner(masters: &[Master<'_>], slot: u16) -> Option<NodeId> {
     let claims = masters.iter().filter_map(|master| Some((master.node.cluster()?.myself(), master.index)));
     let claims = claims.filter(|(own, _)| own.slots.contains(slot));
     claims.max_by_key(|(own, _)| own.config_epoch).map(|(_, index)| index)
@@ -85,7 +86,7 @@ fn owner(masters: &[Master<'_>], slot: u16) -> Option<u32> {
 
 impl Master<'_> {
     /// Returns whether clients can reach this master's keys in a slot.
-    fn serves(&self, slot: u16, owner: Option<u32>) -> bool {
+    fn serves(&self, slot: u16, owner: Option<NodeId>) -> bool {
         let imports = |cluster: &vitrine_core::cluster::Cluster| cluster.importing().any(|open| open == slot);
         owner == Some(self.index) || self.node.cluster().is_none_or(imports)
     }
@@ -103,7 +104,7 @@ struct TrackedKey {
     /// When it was first seen, in virtual microseconds.
     since_us: u64,
     /// The nodes that had it then.
-    holders: Vec<u32>,
+    holders: Vec<NodeId>,
     /// The digest of its value and TTL, if the lesson never writes it.
     digest: Option<[u8; 20]>,
 }
@@ -206,10 +207,10 @@ impl Dataset {
                         continue;
                     }
 
-                    let has_it = |node: &u32| {
+                    let has_it = |node: &NodeId| {
                         world.node_at(*node).is_some_and(|node| database_with(node, &key).is_some())
                     };
-                    let holders = (0..world.setup().nodes.len() as u32).filter(has_it).collect();
+                    let holders = node_ids(world).filter(has_it).collect();
                     let digest = (!is_written).then(|| db.value_digest(&key.1));
                     tracked.entry(key).or_insert(TrackedKey { since_us: world.now_us(), holders, digest });
                 }
@@ -288,7 +289,7 @@ pub(super) fn master_names(world: &World) -> Vec<&str> {
 }
 
 /// Returns the master that serves a slot, and another master of its cluster.
-pub(super) fn owner_and_other(world: &World, slot: u16) -> Option<(u32, u32)> {
+pub(super) fn owner_and_other(world: &World, slot: u16) -> Option<(NodeId, NodeId)> {
     let masters = masters(world);
     let owner = owner(&masters, slot)?;
     let has_slots =

@@ -10,6 +10,7 @@ use vitrine_core::sim::fault::{FaultEntry, Scope};
 use vitrine_core::sim::language::{Command, Compare, Condition, Expect, WriteStatus, show_name};
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::lesson::obstacles::OwnLines;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 
@@ -26,7 +27,7 @@ pub(super) struct FairnessRules {
     /// The permanent faults that the lesson's setup started.
     faults: Vec<FaultEntry>,
     /// The numbers of the nodes that the lesson began with.
-    nodes: Vec<u32>,
+    nodes: Vec<NodeId>,
     /// Whether a blackout has to hit a working application. True in a challenge that has a workload.
     needs_load: bool,
     /// The number of acknowledged operations.

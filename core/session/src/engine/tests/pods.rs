@@ -5,6 +5,7 @@ use crate::engine::begin::deployment_of;
 use crate::engine::testing::{ask, line, printed, run_for, until_started};
 use crate::memory::Memory;
 use crate::testing::{PODS, cluster, pods, told};
+use vitrine_data::NodeId;
 use vitrine_protocol::model::pods::PodHealth;
 use vitrine_protocol::model::{Phase, Process, TapeItem};
 use vitrine_protocol::questions::why::Fact;
@@ -25,7 +26,7 @@ fn answered(engine: &mut Engine) -> Option<Result<Answer, String>> {
     })
 }
 
-fn why(engine: &Engine, index: u32) -> String {
+fn why(engine: &Engine, index: NodeId) -> String {
     use crate::answers::why::answer::{Subject, answer};
     answer(Subject { world: engine.world(), index }, Fact::Process)
 }

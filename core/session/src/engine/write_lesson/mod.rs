@@ -19,6 +19,7 @@ use vitrine_core::sim::language::{
 use vitrine_core::sim::ledger::CauseKind;
 use vitrine_core::sim::model::{Op, RecordedOp};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_files::outgoing::{Secrets, StandIn};
 use vitrine_protocol::lesson::text::TEXT_LEN_MAX;
 use vitrine_protocol::shared::secrets::{MASK, masked};
@@ -257,7 +258,7 @@ fn checks(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
 /// Returns candidate conditions on the Sentinels: the masters that they report, and sdown and odown.
 fn sentinel_conditions(world: &World) -> Vec<Condition> {
     let mut conditions = Vec::new();
-    let name = |index: u32| world.name_of_host(index).to_owned();
+    let name = |index: NodeId| world.name_of_host(index).to_owned();
     for sentinel in world.sentinels() {
         let belief = world.sentinel_belief(sentinel, None);
         let Some(master) = belief.and_then(|belief| world.node_at_place(&belief.address)) else { continue };

@@ -8,17 +8,18 @@
 //! master of each node. Functions return `Option<()>` only so that `?` can skip what belongs to no record.
 
 use super::record::{Election, Evidence, Kind, Member, Role, Rules, Target, Trigger};
-use super::{ELECTIONS_MAX, Elections, SAMPLE_MAX, Sight, nodes, sample};
+use super::{ELECTIONS_MAX, Elections, SAMPLE_MAX, Sight, sample};
 use vitrine_core::cluster::Cluster;
 use vitrine_core::cluster::peers::ClusterNode;
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::sim::world::World;
+use vitrine_data::{NodeId, node_ids};
 
 const ID_LEN: usize = 40;
 
 /// Returns a node's cluster state, if it is running in cluster mode.
-pub fn state_of(world: &World, node: u32) -> Option<&Cluster> {
+pub fn state_of(world: &World, node: NodeId) -> Option<&Cluster> {
     world.node_at(node)?.cluster()
 }
 
@@ -27,7 +28,7 @@ fn is_voter(node: &ClusterNode) -> bool {
 }
 
 /// Returns a node's entry for the master with this ID.
-fn entry<'a>(world: &'a World, node: u32, id: &str) -> Option<&'a ClusterNode> {
+fn entry<'a>(world: &'a World, node: NodeId, id: &str) -> Option<&'a ClusterNode> {
     let cluster = state_of(world, node)?;
     Some(&cluster.nodes()[cluster.find(id.as_bytes())?]).filter(|master| is_voter(master))
 }
@@ -36,14 +37,14 @@ fn entry<'a>(world: &'a World, node: u32, id: &str) -> Option<&'a ClusterNode> {
 fn target(world: &World, id: &str) -> Option<Target> {
     // A node that lost its nodes.conf has a new ID, so only its address identifies it.
     let by_address = || {
-        let master = nodes(world).find_map(|node| entry(world, node, id))?;
+        let master = node_ids(world).find_map(|node| entry(world, node, id))?;
         world.node_of_address(master.ip.as_str(), master.port)
     };
     Some(Target { node: world.node_of_id(id).or_else(by_address)?, name: id.into(), has_sentinels: false })
 }
 
 /// Returns the master that a node replicates, or replicated until this turn.
-fn master_of(world: &World, node: u32, followed: &[Option<u32>]) -> Option<Target> {
+fn master_of(world: &World, node: NodeId, followed: &[Option<NodeId>]) -> Option<Target> {
     let cluster = state_of(world, node)?;
     let last = followed[node as usize];
     let is_last = |other: &&ClusterNode| last.is_some() && world.node_of_id(other.name.as_str()) == last;
@@ -58,14 +59,14 @@ fn master_of(world: &World, node: u32, followed: &[Option<u32>]) -> Option<Targe
 /// Returns true if another node has taken a master's slots, although some nodes may not know it yet.
 fn is_replaced(world: &World, master: &ClusterNode) -> bool {
     let Some(slot) = master.slots.iter().next() else { return true };
-    nodes(world).filter_map(|node| state_of(world, node)).any(|cluster| {
+    node_ids(world).filter_map(|node| state_of(world, node)).any(|cluster| {
         let owner = cluster.slots().owner(slot).map(|owner| &cluster.nodes()[owner]);
         owner.is_some_and(|owner| owner.name != master.name && owner.config_epoch > master.config_epoch)
     })
 }
 
 /// Returns what a node knows about the target, or `None` unless it lists it as a master with slots.
-pub fn sight(world: &World, node: u32, target: &Target) -> Option<Sight> {
+pub fn sight(world: &World, node: NodeId, target: &Target) -> Option<Sight> {
     let cluster = state_of(world, node)?;
     let master = entry(world, node, &target.name)?;
     let timeout_ms = world.node_at(node)?.config().cluster_node_timeout;
@@ -90,7 +91,7 @@ pub fn sight(world: &World, node: u32, target: &Target) -> Option<Sight> {
 
 /// Returns the voters and the master's replicas, as the node with the newest epoch knows them.
 pub fn members(world: &World, target: &Target) -> Vec<Member> {
-    let views = nodes(world).filter(|&node| entry(world, node, &target.name).is_some());
+    let views = node_ids(world).filter(|&node| entry(world, node, &target.name).is_some());
     let newest = views.filter_map(|node| state_of(world, node)).max_by_key(|view| view.current_epoch());
     let Some(cluster) = newest else { return Vec::new() };
 
@@ -118,7 +119,7 @@ pub fn flag(event: &Event, target: &Target) -> Option<Kind> {
 }
 
 /// Returns true if a replica's data is too old for it to start an election.
-pub fn is_stale(world: &World, node: u32) -> bool {
+pub fn is_stale(world: &World, node: NodeId) -> bool {
     world.node_at(node).and_then(|server| server.takeover_wait(world.clocks_of(node)))
         == Some(TakeoverWait::DataTooOld)
 }
@@ -131,7 +132,7 @@ pub fn has_given_up(world: &World, election: &Election) -> bool {
 }
 
 /// Returns why a node has just flagged the master FAIL.
-fn evidence(world: &World, node: u32, election: &Election) -> Option<Evidence> {
+fn evidence(world: &World, node: NodeId, election: &Election) -> Option<Evidence> {
     let id = &*election.target.name;
     let lines = world.log_after(world.name_of_host(node), 0).rev();
     for line in lines.take_while(|line| line.at_us == world.now_us()).filter(|line| line.text.contains(id)) {
@@ -141,7 +142,7 @@ fn evidence(world: &World, node: u32, election: &Election) -> Option<Evidence> {
         if line.text.starts_with("Marking node ") {
             // A node reveals only how many failure reports it has. That identifies their senders only if all
             // other voters have sent one.
-            let mut others: Vec<u32> =
+            let mut others: Vec<NodeId> =
                 election.with_role(Role::Voter).filter(|&voter| voter != node).collect();
             let has_all = election.with_role(Role::Voter).count() + 1 == election.rules.voters as usize;
             if !has_all || others.len() != entry(world, node, id)?.fail_reports.len() {
@@ -155,9 +156,9 @@ fn evidence(world: &World, node: u32, election: &Election) -> Option<Evidence> {
 
 impl Elections {
     /// Opens a record for each master that has stopped responding.
-    pub(super) fn survey_cluster(&mut self, world: &World, followed: &[Option<u32>]) -> Option<()> {
-        let running = || nodes(world).filter(|&node| self.is_running(node));
-        let has_vote = |&node: &u32| state_of(world, node).is_some_and(|view| is_voter(view.myself()));
+    pub(super) fn survey_cluster(&mut self, world: &World, followed: &[Option<NodeId>]) -> Option<()> {
+        let running = || node_ids(world).filter(|&node| self.is_running(node));
+        let has_vote = |&node: &NodeId| state_of(world, node).is_some_and(|view| is_voter(view.myself()));
         let voters = sample(running().filter(has_vote).collect());
         let newest =
             running().filter_map(|node| state_of(world, node)).max_by_key(|view| view.current_epoch())?;
@@ -167,7 +168,8 @@ impl Elections {
             // Finding a node by its ID is slow, so without a fault, skip the masters that have no unanswered
             // PING.
             let id = master.name.as_str();
-            let is_waiting = |&node: &u32| entry(world, node, id).is_some_and(|peer| peer.ping_sent_ms != 0);
+            let is_waiting =
+                |&node: &NodeId| entry(world, node, id).is_some_and(|peer| peer.ping_sent_ms != 0);
             let is_forgotten =
                 || !voters.is_empty() && voters.iter().all(|&node| entry(world, node, id).is_none());
             if (has_faults || voters.iter().any(is_waiting))
@@ -187,9 +189,9 @@ impl Elections {
     pub(super) fn read_cluster_line(
         &mut self,
         world: &World,
-        node: u32,
+        node: NodeId,
         line: &str,
-        followed: &[Option<u32>],
+        followed: &[Option<NodeId>],
     ) -> Option<()> {
         const COMMANDS: [(&str, Trigger); 3] = [
             ("Manual failover user request", Trigger::Handover),
@@ -225,9 +227,9 @@ impl Elections {
     pub(super) fn follow_cluster(
         &mut self,
         world: &World,
-        node: u32,
+        node: NodeId,
         event: &Event,
-        followed: &[Option<u32>],
+        followed: &[Option<NodeId>],
     ) -> Option<()> {
         match *event {
             Event::Opinion { ref about, opinion } => {
@@ -293,7 +295,7 @@ impl Elections {
     }
 
     /// Records a node's change of the target's PFAIL or FAIL flag, in the record at `index`.
-    fn follow_flag(&mut self, world: &World, index: usize, node: u32, mut kind: Kind) {
+    fn follow_flag(&mut self, world: &World, index: usize, node: NodeId, mut kind: Kind) {
         // The node that ends a phase always becomes a member.
         let election = &self.records[index];
         let has_vote = state_of(world, node).is_some_and(|view| is_voter(view.myself()));
@@ -315,7 +317,7 @@ impl Elections {
     }
 
     /// Returns the record in which a node asked for the votes of an epoch.
-    pub(super) fn candidacy(&self, node: u32, epoch: u64) -> Option<usize> {
+    pub(super) fn candidacy(&self, node: NodeId, epoch: u64) -> Option<usize> {
         let asks = Kind::Asks { epoch };
         self.records
             .iter()
@@ -323,7 +325,12 @@ impl Elections {
     }
 
     /// Returns the record for a replica's request for votes, and opens one if needed.
-    fn record_for_candidate(&mut self, world: &World, node: u32, followed: &[Option<u32>]) -> Option<usize> {
+    fn record_for_candidate(
+        &mut self,
+        world: &World,
+        node: NodeId,
+        followed: &[Option<NodeId>],
+    ) -> Option<usize> {
         let target = master_of(world, node, followed)?;
         if self.open_about(target.node).is_some() || is_replaced(world, entry(world, node, &target.name)?) {
             return self

@@ -22,7 +22,7 @@ use vitrine_core::event::Event;
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US, node_ids};
 
 /// The maximum number of records kept.
 pub const ELECTIONS_MAX: usize = 12;
@@ -48,7 +48,7 @@ struct Sight {
 /// A process that is not running.
 #[derive(Clone)]
 struct Stop {
-    node: u32,
+    node: NodeId,
     at_us: u64,
     life: Life,
 }
@@ -87,7 +87,7 @@ impl Elections {
             .map(|election| &**election)
     }
 
-    pub fn is_running(&self, node: u32) -> bool {
+    pub fn is_running(&self, node: NodeId) -> bool {
         self.stop_of(node).is_none()
     }
 
@@ -99,7 +99,7 @@ impl Elections {
 
     /// Updates the records after one simulation step. `logged` has the nodes that wrote to their logs, and
     /// `followed` the last master of each node. Returns when to call it again.
-    pub fn look(&mut self, world: &World, logged: &[u32], followed: &[Option<u32>]) -> u64 {
+    pub fn look(&mut self, world: &World, logged: &[NodeId], followed: &[Option<NodeId>]) -> u64 {
         let now_us = world.now_us();
         let seen_line = self.seen_line;
         for (index, &node) in logged.iter().enumerate() {
@@ -147,7 +147,7 @@ impl Elections {
     }
 
     /// Adds the fact that a change implies. The result only lets `?` skip changes that belong to no record.
-    fn follow(&mut self, world: &World, change: &TapeChange, followed: &[Option<u32>]) -> Option<()> {
+    fn follow(&mut self, world: &World, change: &TapeChange, followed: &[Option<NodeId>]) -> Option<()> {
         let node = change.node?;
         match &change.what {
             TapeKind::Process { life } => {
@@ -175,7 +175,7 @@ impl Elections {
         }
     }
 
-    fn stop_of(&self, node: u32) -> Option<&Stop> {
+    fn stop_of(&self, node: NodeId) -> Option<&Stop> {
         self.stops.iter().find(|stop| stop.node == node)
     }
 
@@ -185,17 +185,17 @@ impl Elections {
     }
 
     /// Returns the index of a master's last record.
-    fn last_about(&self, master: u32) -> Option<usize> {
+    fn last_about(&self, master: NodeId) -> Option<usize> {
         self.records.iter().rposition(|election| election.target.node == master)
     }
 
     /// Returns the index of a master's record that has not ended.
-    fn open_about(&self, master: u32) -> Option<usize> {
+    fn open_about(&self, master: NodeId) -> Option<usize> {
         self.last_about(master).filter(|&index| self.records[index].end.is_none())
     }
 
     /// Adds a fact about a member, unless the record is complete.
-    fn note(&mut self, world: &World, index: usize, node: u32, kind: Kind) {
+    fn note(&mut self, world: &World, index: usize, node: NodeId, kind: Kind) {
         let election = &self.records[index];
         if election.role_of(node).is_none() || !election.is_recording(world.now_us()) {
             return;
@@ -230,7 +230,7 @@ impl Elections {
 
     /// Returns what a node knows about the target, or `None` unless the node runs and counts it as a
     /// master.
-    fn sight(&self, world: &World, node: u32, target: &Target) -> Option<Sight> {
+    fn sight(&self, world: &World, node: NodeId, target: &Target) -> Option<Sight> {
         if node == target.node || !self.is_running(node) {
             return None;
         }
@@ -241,14 +241,14 @@ impl Elections {
         }
     }
 
-    fn is_partitioned(&self, world: &World, node: u32, master: u32) -> bool {
+    fn is_partitioned(&self, world: &World, node: NodeId, master: NodeId) -> bool {
         self.sides.get(node as usize) != self.sides.get(master as usize)
             && world.blocker_of(node, master).is_some()
     }
 
     /// Returns true if a master has stopped, or if one Sentinel or most other masters cannot reach it.
     /// A minority of masters suspects all the others, which starts no failover.
-    fn is_silent(&self, world: &World, target: &Target, voters: &[u32], is_open: bool) -> bool {
+    fn is_silent(&self, world: &World, target: &Target, voters: &[NodeId], is_open: bool) -> bool {
         // The test is stricter while a record is open (`is_open`), so that it does not close and reopen
         // repeatedly.
         let limit_us = if is_open { POLL_US } else { OVERDUE_US };
@@ -269,7 +269,7 @@ impl Elections {
     fn check_clocks(&mut self, world: &World) {
         let now_ms = (world.now_us() / 1000) as i64;
         let sum_ms =
-            nodes(world).map(|node| world.clocks_of(node).wall_ms() - now_ms).fold(0, i64::wrapping_add);
+            node_ids(world).map(|node| world.clocks_of(node).wall_ms() - now_ms).fold(0, i64::wrapping_add);
         if std::mem::replace(&mut self.clock_offsets_ms, sum_ms).abs_diff(sum_ms) > POLL_US / 1000 {
             self.clock_jump_us = world.now_us();
         }
@@ -287,7 +287,7 @@ impl Elections {
         world: &World,
         target: Target,
         trigger: Trigger,
-        followed: &[Option<u32>],
+        followed: &[Option<NodeId>],
     ) -> Option<usize> {
         let now_us = world.now_us();
         if let Some(index) = self.open_about(target.node) {
@@ -311,7 +311,7 @@ impl Elections {
             rules: members
                 .iter()
                 .map(|member| member.node)
-                .chain(nodes(world))
+                .chain(node_ids(world))
                 .find_map(|node| self.sight(world, node, &target))
                 .map(|sight| sight.rules)
                 .unwrap_or_default(),
@@ -358,7 +358,7 @@ impl Elections {
 
     /// Adds the facts about a member from before the record opened: its flags on the target, its wait for a
     /// reply, and whether it is down.
-    fn recall(&self, world: &World, election: &mut Election, node: u32) {
+    fn recall(&self, world: &World, election: &mut Election, node: NodeId) {
         let sight = self.sight(world, node, &election.target);
         if sight.is_some_and(|sight| sight.is_flagged) {
             let past = world.tape_after(0).take_while(|change| change.number <= self.seen_change);
@@ -428,7 +428,7 @@ impl Elections {
         }
 
         let election = &self.records[index];
-        let voters: Vec<u32> = election.with_role(Role::Voter).collect();
+        let voters: Vec<NodeId> = election.with_role(Role::Voter).collect();
         // Once all voters are down, the lack of complaints does not show that the master is back.
         let has_witness = voters.iter().any(|&node| self.is_running(node)) || election.has_master_stopped();
 
@@ -448,7 +448,7 @@ impl Elections {
 
     /// Records that a member has begun or stopped waiting for the target, or that a replica's data is
     /// stale.
-    fn poll_member(&mut self, world: &World, index: usize, node: u32, role: Role, sight: Sight) {
+    fn poll_member(&mut self, world: &World, index: usize, node: NodeId, role: Role, sight: Sight) {
         let election = &self.records[index];
         let last = election.last_of(node, |_| true);
         let is_overdue = sight.silent_us > POLL_US;
@@ -468,18 +468,14 @@ impl Elections {
     }
 }
 
-fn nodes(world: &World) -> std::ops::Range<u32> {
-    0..world.setup().nodes.len() as u32
-}
-
 /// Returns false while a node has not loaded its nodes.conf or sentinel.conf.
-fn has_view(world: &World, node: u32) -> bool {
+fn has_view(world: &World, node: NodeId) -> bool {
     cluster::state_of(world, node).is_some()
         || world.sentinel_node(node).is_some_and(|sentinel| sentinel.sentinel().is_some())
 }
 
 /// Returns up to [`SAMPLE_MAX`] nodes, evenly spaced.
-fn sample(nodes: Vec<u32>) -> Vec<u32> {
+fn sample(nodes: Vec<NodeId>) -> Vec<NodeId> {
     let count = nodes.len().min(SAMPLE_MAX);
     (0..count).map(|index| nodes[index * nodes.len() / count]).collect()
 }

@@ -7,6 +7,7 @@
 use std::mem::discriminant;
 use std::rc::Rc;
 use vitrine_core::sim::trace::Life;
+use vitrine_data::NodeId;
 
 pub const FACTS_MAX: usize = 256;
 /// The first facts are never dropped, because they time the first phases.
@@ -18,7 +19,7 @@ pub const AFTERMATH_US: u64 = 5_000_000;
 /// A master, and how its voters know it.
 #[derive(Clone, PartialEq)]
 pub struct Target {
-    pub node: u32,
+    pub node: NodeId,
     /// Its node ID, or its name in sentinel.conf.
     pub name: Rc<str>,
     pub has_sentinels: bool,
@@ -52,7 +53,7 @@ pub enum Role {
 /// A node whose facts are all recorded.
 #[derive(Clone, Copy)]
 pub struct Member {
-    pub node: u32,
+    pub node: NodeId,
     pub role: Role,
 }
 
@@ -73,7 +74,7 @@ pub struct Rules {
 #[derive(Clone, PartialEq)]
 pub struct Fact {
     pub at_us: u64,
-    pub node: u32,
+    pub node: NodeId,
     pub kind: Kind,
 }
 
@@ -109,15 +110,15 @@ pub enum Kind {
     },
     Votes {
         epoch: u64,
-        candidate: u32,
+        candidate: NodeId,
     },
     Refuses {
-        candidate: u32,
+        candidate: NodeId,
         has_voted: bool,
     },
     GetsVote {
         epoch: u64,
-        voter: u32,
+        voter: NodeId,
         votes: u32,
     },
     /// A Sentinel was elected leader.
@@ -127,16 +128,16 @@ pub enum Kind {
     Aborts(Abort),
     /// A leader sent the command that promotes a replica.
     Orders {
-        replica: u32,
+        replica: NodeId,
     },
     Promoted,
     /// A leader saw that the promotion worked.
     Confirms {
-        replica: u32,
+        replica: NodeId,
     },
     /// It knows the new master. Only Sentinels report who told them.
     Learns {
-        from: Option<u32>,
+        from: Option<NodeId>,
     },
 }
 
@@ -144,8 +145,8 @@ pub enum Kind {
 #[derive(Clone, PartialEq)]
 pub enum Evidence {
     /// Enough voters agree. The list has the others among them, if they are known.
-    Quorum(Vec<u32>),
-    MessageFrom(u32),
+    Quorum(Vec<NodeId>),
+    MessageFrom(NodeId),
     Unknown,
 }
 
@@ -159,7 +160,7 @@ pub enum Abort {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Outcome {
     Replaced {
-        by: u32,
+        by: NodeId,
         epoch: u64,
     },
     /// The master is responding again.
@@ -203,15 +204,15 @@ pub struct Election {
 }
 
 impl Election {
-    pub fn role_of(&self, node: u32) -> Option<Role> {
+    pub fn role_of(&self, node: NodeId) -> Option<Role> {
         self.members.iter().find(|member| member.node == node).map(|member| member.role)
     }
 
-    pub fn with_role(&self, role: Role) -> impl Iterator<Item = u32> {
+    pub fn with_role(&self, role: Role) -> impl Iterator<Item = NodeId> {
         self.members.iter().filter(move |member| member.role == role).map(|member| member.node)
     }
 
-    pub fn winner(&self) -> Option<u32> {
+    pub fn winner(&self) -> Option<NodeId> {
         match self.end?.outcome {
             Outcome::Replaced { by, .. } => Some(by),
             _ => None,
@@ -227,7 +228,7 @@ impl Election {
         self.deciding_facts().find(|fact| is_wanted(&fact.kind))
     }
 
-    pub fn last_of(&self, node: u32, is_wanted: fn(&Kind) -> bool) -> Option<&Fact> {
+    pub fn last_of(&self, node: NodeId, is_wanted: fn(&Kind) -> bool) -> Option<&Fact> {
         self.facts.iter().rfind(|fact| fact.node == node && is_wanted(&fact.kind))
     }
 
@@ -256,21 +257,21 @@ impl Election {
     }
 
     /// Makes a node a member, if there is room.
-    pub(super) fn admit(&mut self, node: u32, role: Role) {
+    pub(super) fn admit(&mut self, node: NodeId, role: Role) {
         if self.role_of(node).is_none() && self.members.len() < MEMBERS_MAX {
             self.members.push(Member { node, role });
         }
     }
 
     /// Records a promotion. Of two promotions, the one with the higher epoch prevails.
-    pub(super) fn replace(&mut self, at_us: u64, by: u32, epoch: u64) {
+    pub(super) fn replace(&mut self, at_us: u64, by: NodeId, epoch: u64) {
         let earlier = self.end.map(|end| end.outcome);
         if !matches!(earlier, Some(Outcome::Replaced { epoch: other, .. }) if other >= epoch) {
             self.end = Some(End { at_us, outcome: Outcome::Replaced { by, epoch } });
         }
     }
 
-    pub(super) fn push(&mut self, at_us: u64, node: u32, kind: Kind) {
+    pub(super) fn push(&mut self, at_us: u64, node: NodeId, kind: Kind) {
         // Drop the oldest fact that a later one repeats, so that each node's last state stays right.
         if self.facts.len() == FACTS_MAX {
             let is_repeated = |&at: &usize| {

@@ -6,10 +6,11 @@
 //! record.
 
 use super::record::{Abort, End, Evidence, Kind, Member, Outcome, Role, Rules, Target, Trigger};
-use super::{Elections, OVERDUE_US, Sight, nodes};
+use super::{Elections, OVERDUE_US, Sight};
 use vitrine_core::event::SentinelEvent;
 use vitrine_core::sentinel::view::MasterView;
 use vitrine_core::sim::world::World;
+use vitrine_data::{NodeId, node_ids};
 
 /// Sentinels that can elect a leader do so within this time after the first SDOWN.
 const ELECTED_WITHIN_US: u64 = 2_500_000;
@@ -29,14 +30,14 @@ fn is_outdated(world: &World, view: &MasterView) -> bool {
         || views.any(|other| other.config_epoch > view.config_epoch && other.address != view.watched)
 }
 
-fn sentinel_with_id(world: &World, id: &str) -> Option<u32> {
+fn sentinel_with_id(world: &World, id: &str) -> Option<NodeId> {
     world.sentinels().find(|&node| {
         world.sentinel_node(node).and_then(|process| process.sentinel()).is_some_and(|state| state.id() == id)
     })
 }
 
 /// Returns what a Sentinel knows about the target, or `None` if it monitors another master under that name.
-pub fn sight(world: &World, node: u32, target: &Target) -> Option<Sight> {
+pub fn sight(world: &World, node: NodeId, target: &Target) -> Option<Sight> {
     let view = world.sentinel_belief(node, Some(&target.name))?;
     // The address of a deleted pod leads to no node.
     world.node_at_place(&view.watched).is_none_or(|master| master == target.node).then(|| Sight {
@@ -55,7 +56,7 @@ pub fn sight(world: &World, node: u32, target: &Target) -> Option<Sight> {
 }
 
 /// Returns the Sentinels and the replicas of a master, including those that are down.
-pub fn members(world: &World, target: &Target, followed: &[Option<u32>]) -> Vec<Member> {
+pub fn members(world: &World, target: &Target, followed: &[Option<NodeId>]) -> Vec<Member> {
     let mut voters = Vec::new();
     for node in world.sentinels() {
         if let Some(view) = world.sentinel_belief(node, Some(&target.name)) {
@@ -64,7 +65,7 @@ pub fn members(world: &World, target: &Target, followed: &[Option<u32>]) -> Vec<
         }
     }
 
-    let member = |node: u32| {
+    let member = |node: NodeId| {
         let master = if world.node_at(node).is_some() {
             world.master_followed_by(node)
         } else {
@@ -73,7 +74,7 @@ pub fn members(world: &World, target: &Target, followed: &[Option<u32>]) -> Vec<
         let role = if voters.contains(&node) { Role::Voter } else { Role::Replica };
         (role == Role::Voter || master == Some(target.node)).then_some(Member { node, role })
     };
-    nodes(world).filter(|&node| !world.is_removed(node)).filter_map(member).collect()
+    node_ids(world).filter(|&node| !world.is_removed(node)).filter_map(member).collect()
 }
 
 /// Converts an event that sets or clears the target's sdown or odown flag to a fact.
@@ -91,7 +92,7 @@ pub fn flag(event: &SentinelEvent, target: &Target) -> Option<Kind> {
 
 impl Elections {
     /// Opens a record for each master that has fallen silent.
-    pub(super) fn survey_sentinels(&mut self, world: &World, followed: &[Option<u32>]) {
+    pub(super) fn survey_sentinels(&mut self, world: &World, followed: &[Option<NodeId>]) {
         for node in world.sentinels() {
             for view in world.sentinel_view(node).map(|state| state.masters).unwrap_or_default() {
                 let is_overdue = view.is_subjectively_down || view.silent_ms > (OVERDUE_US / 1000) as i64;
@@ -115,8 +116,8 @@ impl Elections {
     pub(super) fn continue_after_stop(
         &mut self,
         world: &World,
-        master: u32,
-        followed: &[Option<u32>],
+        master: NodeId,
+        followed: &[Option<NodeId>],
     ) -> Option<usize> {
         let now_us = world.now_us();
         let index = self.open_about(master).filter(|_| !self.is_running(master))?;
@@ -151,7 +152,7 @@ impl Elections {
     }
 
     /// Reads `VOTER voted for CANDIDATE EPOCH`, which is the only sign that a vote has arrived.
-    pub(super) fn read_sentinel_line(&mut self, world: &World, node: u32, line: &str) -> Option<()> {
+    pub(super) fn read_sentinel_line(&mut self, world: &World, node: NodeId, line: &str) -> Option<()> {
         let (voter, vote) = line.split_once(" voted for ")?;
         let (candidate, epoch) = vote.split_once(' ')?;
         let epoch = epoch.parse().ok()?;
@@ -170,7 +171,7 @@ impl Elections {
     }
 
     /// Records that a replica has become a master, if a leader told it to.
-    pub(super) fn follow_promotion(&mut self, world: &World, node: u32) -> Option<()> {
+    pub(super) fn follow_promotion(&mut self, world: &World, node: NodeId) -> Option<()> {
         let order = Kind::Orders { replica: node };
         let index =
             self.records.iter().rposition(|record| record.facts.iter().any(|fact| fact.kind == order))?;
@@ -182,9 +183,9 @@ impl Elections {
     pub(super) fn follow_sentinel(
         &mut self,
         world: &World,
-        node: u32,
+        node: NodeId,
         event: &SentinelEvent,
-        followed: &[Option<u32>],
+        followed: &[Option<NodeId>],
     ) -> Option<()> {
         let view = world.sentinel_belief(node, Some(&event.master))?;
         let about = event.about.as_ref().and_then(|place| world.node_at_place(place));
@@ -256,7 +257,7 @@ impl Elections {
     /// Returns the kind of failover that an event begins, if it begins one.
     fn trigger_of(
         &self,
-        node: u32,
+        node: NodeId,
         event: &SentinelEvent,
         view: &MasterView,
         target: &Target,

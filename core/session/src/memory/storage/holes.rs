@@ -7,6 +7,7 @@
 use super::{AOF_WINDOW_LEN, durable_prefix_len};
 use std::rc::Rc;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 
 #[derive(Clone, Default)]
 pub struct HoleSearch {
@@ -23,7 +24,7 @@ impl HoleSearch {
     }
 
     /// Compares what has reached the disk since the last call.
-    pub fn advance(&mut self, world: &World, index: u32) {
+    pub fn advance(&mut self, world: &World, index: NodeId) {
         let name = world.name_of_host(index);
         self.compare(world, name);
 

@@ -11,6 +11,7 @@ use std::rc::Rc;
 use vitrine_core::command_table::{CommandId, acl, flags};
 use vitrine_core::node::Node;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::storage::{Removal, ValuePreview};
 
 /// How many keys are watched besides the typed ones, and how many of these are kept once they are gone.
@@ -176,7 +177,7 @@ impl Poll<'_> {
 
 impl WatchedKeys {
     /// Compares the watched keys with a server's memory, and starts to watch new ones.
-    pub fn poll(&mut self, world: &World, index: u32, typed: &[Rc<[u8]>]) {
+    pub fn poll(&mut self, world: &World, index: NodeId, typed: &[Rc<[u8]>]) {
         let Some(node) = world.node_at(index).filter(|node| !node.loading() && !self.awaits_load) else {
             return;
         };

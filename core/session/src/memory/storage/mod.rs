@@ -20,6 +20,7 @@ use vitrine_core::sim::model::Op;
 use vitrine_core::sim::model::fault::FaultKind;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::storage::{DataFile, Startup};
 
 /// How long the view shows an event, in virtual microseconds.
@@ -51,7 +52,7 @@ pub struct StorageHistory {
 /// What the user last acted on, or the server that has since begun to evict keys.
 #[derive(Clone, Copy)]
 pub enum Focus {
-    Node(u32),
+    Node(NodeId),
     Terminal(u32),
 }
 
@@ -126,7 +127,7 @@ impl StorageHistory {
     }
 
     /// Looks at the nodes that have `logged`, and polls the keys if that is due. Returns when to call again.
-    pub fn look(&mut self, world: &World, logged: &[u32]) -> u64 {
+    pub fn look(&mut self, world: &World, logged: &[NodeId]) -> u64 {
         for &index in logged {
             self.nodes[index as usize].follow_aof(world, index);
         }
@@ -156,7 +157,7 @@ impl StorageHistory {
         }
     }
 
-    pub fn process_ends(&mut self, world: &World, index: u32) {
+    pub fn process_ends(&mut self, world: &World, index: NodeId) {
         // A host can lose power after its process has ended.
         let Some(node) = world.node_at(index) else { return };
         let history = &mut self.nodes[index as usize];
@@ -173,7 +174,7 @@ impl StorageHistory {
 }
 
 impl NodeHistory {
-    pub fn poll(&mut self, world: &World, index: u32, typed: &[Rc<[u8]>]) {
+    pub fn poll(&mut self, world: &World, index: NodeId, typed: &[Rc<[u8]>]) {
         self.keys.poll(world, index, typed);
         if let Some(holes) = &mut self.holes {
             holes.advance(world, index);
@@ -181,7 +182,7 @@ impl NodeHistory {
     }
 
     /// Detects the start of an AOF rewrite, and remembers the files from before it.
-    fn follow_aof(&mut self, world: &World, index: u32) {
+    fn follow_aof(&mut self, world: &World, index: NodeId) {
         let tail = world.node_at(index).and_then(|node| node.aof_tail_path());
         if tail != self.aof_tail.as_ref() {
             self.aof_tail = tail.cloned();
@@ -190,7 +191,7 @@ impl NodeHistory {
         }
     }
 
-    fn follow(&mut self, world: &World, index: u32, change: &TapeChange, typed: &[Rc<[u8]>]) {
+    fn follow(&mut self, world: &World, index: NodeId, change: &TapeChange, typed: &[Rc<[u8]>]) {
         let at_us = change.at_us;
         match change.what {
             TapeKind::Process { life: Life::PowerLost } => {
@@ -231,7 +232,7 @@ impl UnsyncedTail {
         intact.min(world.durable_len(node, &self.path).unwrap_or(0))
     }
 
-    fn read(world: &World, index: u32, path: &Rc<str>) -> Option<Rc<UnsyncedTail>> {
+    fn read(world: &World, index: NodeId, path: &Rc<str>) -> Option<Rc<UnsyncedTail>> {
         let entry = world.node_entry(index)?;
         let file = entry.files.iter().find(|file| *file.path == **path && file.durable_len < file.len)?;
         let offset = file.durable_len.max(file.len.saturating_sub(AOF_WINDOW_LEN));

@@ -7,6 +7,7 @@ use super::cluster_of;
 use std::rc::Rc;
 use vitrine_core::cluster::peers::Name;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 
 /// How long changes are kept. It covers the minute for which a forgotten node is banned, and its return.
 const KEPT_US: u64 = 120_000_000;
@@ -16,8 +17,8 @@ const CHANGES_MAX: usize = 256;
 #[derive(Clone, Copy)]
 pub struct Change {
     pub at_us: u64,
-    pub observer: u32,
-    pub subject: u32,
+    pub observer: NodeId,
+    pub subject: NodeId,
     pub knows: bool,
 }
 
@@ -37,7 +38,7 @@ pub struct Membership {
 }
 
 impl Membership {
-    pub fn knows(&self, observer: u32, subject: u32) -> bool {
+    pub fn knows(&self, observer: NodeId, subject: NodeId) -> bool {
         let member = self.members.get(observer as usize).copied().flatten();
         member.is_some_and(|member| member.known & (1 << subject) != 0)
     }
@@ -48,7 +49,7 @@ impl Membership {
         let last = *self.changes.last()?;
         let lists_others = cluster_of(world, last.subject)?.nodes().len() > 1;
 
-        let mut others = (0..self.members.len() as u32).filter(|&node| node != last.subject);
+        let mut others = (0..self.members.len() as NodeId).filter(|&node| node != last.subject);
         let is_known = others.any(|node| !world.is_removed(node) && self.knows(node, last.subject));
         (!last.knows && lists_others && !is_known).then_some(last)
     }
@@ -82,7 +83,7 @@ impl Membership {
     }
 
     /// Returns the nodes that are seen for the first time, or with a new ID.
-    fn update_ids(&mut self, world: &World) -> Vec<u32> {
+    fn update_ids(&mut self, world: &World) -> Vec<NodeId> {
         self.members.resize(world.setup().nodes.len(), None);
         let mut renewed = Vec::new();
         for (node, member) in (0..).zip(&mut self.members) {

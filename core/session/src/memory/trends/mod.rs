@@ -12,6 +12,7 @@ use vitrine_core::cluster::Cluster;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_protocol::model::crowd;
 
 const SAMPLE_INTERVAL_US: u64 = 500_000;
@@ -66,13 +67,13 @@ impl Trends {
 }
 
 /// Returns a node's view of the cluster, if it has a process in cluster mode.
-pub fn cluster_of(world: &World, node: u32) -> Option<&Cluster> {
+pub fn cluster_of(world: &World, node: NodeId) -> Option<&Cluster> {
     world.node_at(node)?.cluster()
 }
 
 /// Returns the running node that claims a slot. If two do, the one with the higher config epoch wins.
-pub fn slot_owner(world: &World, slot: u16) -> Option<u32> {
-    let claims = (0..world.setup().nodes.len() as u32).filter_map(|node| {
+pub fn slot_owner(world: &World, slot: u16) -> Option<NodeId> {
+    let claims = node_ids(world).filter_map(|node| {
         let myself = cluster_of(world, node)?.myself();
         myself.slots.contains(slot).then_some((myself.config_epoch, node))
     });

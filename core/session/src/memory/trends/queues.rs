@@ -9,6 +9,7 @@ use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::world::World;
 use vitrine_core::store::slot::key_slot;
+use vitrine_data::{NodeId, node_ids};
 
 /// A queue is worth showing from this length, if its oldest request has also waited this long.
 const LEN_MIN: u32 = 20;
@@ -19,7 +20,7 @@ const KEPT_US: u64 = 3_000_000;
 /// The requests for one master's keys that have no reply yet, including those that wait in their clients.
 #[derive(Clone, Default)]
 pub struct Queue {
-    pub node: u32,
+    pub node: NodeId,
     pub len: u32,
     pub longest_wait_us: u64,
     /// The slot of most of these requests, if there is one, and their number.
@@ -78,7 +79,7 @@ fn measure(world: &World) -> Option<Vec<Queue>> {
         queue.longest_wait_us = queue.longest_wait_us.max(world.now_us().saturating_sub(request.invoked_us));
     }
 
-    let masters = (0..world.setup().nodes.len() as u32).filter(|&node| is_master(world, node));
+    let masters = node_ids(world).filter(|&node| is_master(world, node));
     let mut queues = Vec::from_iter(masters.map(|node| Queue { node, ..Queue::default() }));
     let is_cluster = world.nodes().flatten().any(|node| node.cluster().is_some());
     for (&slot, of_slot) in &by_slot {

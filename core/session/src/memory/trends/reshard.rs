@@ -5,6 +5,7 @@
 use super::cluster_of;
 use std::rc::Rc;
 use vitrine_core::sim::world::World;
+use vitrine_data::node_ids;
 
 /// A reshard is over once no slot has moved for this long.
 const PAUSE_MAX_US: u64 = 15_000_000;
@@ -51,7 +52,7 @@ impl SlotCounts {
         let now_us = world.now_us();
         self.reshard.take_if(|reshard| now_us - reshard.changed_us > PAUSE_MAX_US);
 
-        let counts = Counts::from_iter((0..world.setup().nodes.len() as u32).map(|node| {
+        let counts = Counts::from_iter(node_ids(world).map(|node| {
             let cluster = cluster_of(world, node)?;
             cluster.is_master().then(|| cluster.myself().slots.len())
         }));

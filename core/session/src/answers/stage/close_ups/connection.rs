@@ -7,12 +7,13 @@ use super::commands::Typed;
 use crate::answers::why::answer::{self as why, sync};
 use crate::memory::trends::cluster_of;
 use vitrine_core::sim::world::World;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_protocol::model::close_up::{CloseUp, Row, Subject};
 
 const ROWS_MAX: usize = 4;
 
 pub fn close_up(world: &World, last: Option<&Typed>) -> Option<CloseUp> {
-    let nodes = 0..world.setup().nodes.len() as u32;
+    let nodes = node_ids(world);
     let mut rows = Vec::from_iter(last.and_then(|command| of_client(world, command)));
     rows.extend(nodes.clone().filter_map(|node| of_replica(world, node)).take(ROWS_MAX));
     if rows.is_empty() {
@@ -52,7 +53,7 @@ fn of_client(world: &World, command: &Typed) -> Option<Row> {
 }
 
 /// Describes a replica whose link to its master is down for a lasting reason.
-fn of_replica(world: &World, index: u32) -> Option<Row> {
+fn of_replica(world: &World, index: NodeId) -> Option<Row> {
     let link = world.node_at(index)?.status().master.filter(|link| !link.up)?;
     let address = format!("{}:{}", link.host, link.port);
 
@@ -69,7 +70,7 @@ fn of_replica(world: &World, index: u32) -> Option<Row> {
 }
 
 /// Describes a cluster node that announces an address at which no server can be reached.
-fn wrong_announcement(world: &World, node: u32) -> Option<Row> {
+fn wrong_announcement(world: &World, node: NodeId) -> Option<Row> {
     let myself = cluster_of(world, node)?.myself();
     if myself.ip.is_empty() || has_server(world, myself.ip.as_str(), myself.port) {
         return None;

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::world::World;
 use vitrine_core::version::Behavior;
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US, node_ids};
 use vitrine_protocol::model::close_up::{CloseUp, Row, Subject};
 use vitrine_protocol::shared::words;
 
@@ -18,10 +18,10 @@ const SHOWN_US: u64 = 15 * SECOND_US;
 
 pub fn close_up(world: &World, membership: &Membership) -> Option<CloseUp> {
     let last_us = membership.changes.last()?.at_us;
-    let running =
-        Vec::from_iter((0..world.setup().nodes.len() as u32).filter(|&it| cluster_of(world, it).is_some()));
-    let observers = |subject: u32| running.iter().copied().filter(move |&node| node != subject);
-    let known_by = |subject: u32| observers(subject).filter(|&node| membership.knows(node, subject)).count();
+    let running = Vec::from_iter(node_ids(world).filter(|&it| cluster_of(world, it).is_some()));
+    let observers = |subject: NodeId| running.iter().copied().filter(move |&node| node != subject);
+    let known_by =
+        |subject: NodeId| observers(subject).filter(|&node| membership.knows(node, subject)).count();
 
     // A joining node also learns of each other node, but only once. So most changes are about the joining node.
     let recent = || membership.changes.iter().filter(|change| last_us - change.at_us <= SHOWN_US);
@@ -41,7 +41,7 @@ pub fn close_up(world: &World, membership: &Membership) -> Option<CloseUp> {
 
     let name = world.name_of_host(subject);
     let changes = Vec::from_iter(membership.changes.iter().filter(|change| change.subject == subject));
-    let row = |observer: u32| {
+    let row = |observer: NodeId| {
         let knows = membership.knows(observer, subject);
         let own = Vec::from_iter(changes.iter().copied().filter(|change| change.observer == observer));
         Row {

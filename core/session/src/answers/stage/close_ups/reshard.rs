@@ -5,6 +5,7 @@
 use crate::memory::trends::cluster_of;
 use crate::memory::trends::reshard::SlotCounts;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::close_up::{CloseUp, Figure, Row, Subject};
 use vitrine_protocol::shared::words;
 
@@ -12,7 +13,7 @@ use vitrine_protocol::shared::words;
 const MASTERS_MAX: usize = 6;
 
 struct Master {
-    node: u32,
+    node: NodeId,
     before: u32,
     now: u32,
 }

@@ -8,6 +8,7 @@ use crate::memory::trends::{cluster_of, slot_owner};
 use crate::preview::legible;
 use vitrine_core::sim::world::World;
 use vitrine_core::store::slot::key_slot;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::close_up::{CloseUp, Figure, Row, Subject};
 use vitrine_protocol::questions::slots::MovingRange;
 use vitrine_protocol::shared::words;
@@ -85,7 +86,7 @@ fn migrating(world: &World, slot: u16, range: &MovingRange) -> CloseUp {
 }
 
 /// Lists a node's keys in a slot. Those that the user typed come first.
-fn side(world: &World, slot: u16, node: u32, role: &str) -> Row {
+fn side(world: &World, slot: u16, node: NodeId, role: &str) -> Row {
     let Some(server) = world.node_at(node) else {
         return Row { is_alert: true, ..Row::about(node, format!("{role}, down")) };
     };

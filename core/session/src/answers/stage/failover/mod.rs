@@ -18,6 +18,7 @@ use crate::memory::Memory;
 use crate::memory::elections::record::{Election, Fact, Kind, Trigger};
 use phases::Axis;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::questions::stage::failover::{Chart, Failovers, Label, Progress, Recent, Verdict};
 use vitrine_protocol::shared::words::clock_short;
 
@@ -38,7 +39,7 @@ struct Case<'a> {
 }
 
 impl<'a> Case<'a> {
-    fn name(self, node: u32) -> &'a str {
+    fn name(self, node: NodeId) -> &'a str {
         self.world.name_of_host(node)
     }
 
@@ -65,7 +66,7 @@ impl<'a> Case<'a> {
 
     /// Returns the new master, if it had won by `at_us`. An earlier announcement is about a promotion that
     /// did not last.
-    fn winner_at(self, at_us: u64) -> Option<u32> {
+    fn winner_at(self, at_us: u64) -> Option<NodeId> {
         self.election.end.filter(|end| end.at_us <= at_us).and(self.election.winner())
     }
 

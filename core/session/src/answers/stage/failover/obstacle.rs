@@ -10,6 +10,7 @@ use vitrine_core::cluster::Cluster;
 use vitrine_core::cluster::peers::ClusterNode;
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::sim::obstacle::sentinel::FailoverWait;
+use vitrine_data::NodeId;
 
 /// Every failover lacks agreement and votes for a moment. That counts as an obstacle only after this long.
 const PATIENCE_US: u64 = 2_500_000;
@@ -40,7 +41,7 @@ pub fn find(case: Case<'_>, is_waiting: bool) -> Obstacle {
     }
 }
 
-fn is_running(case: Case<'_>, node: u32) -> bool {
+fn is_running(case: Case<'_>, node: NodeId) -> bool {
     Memory::of(case.world).elections.is_running(node)
 }
 
@@ -48,7 +49,7 @@ fn is_overdue(case: Case<'_>, since: Option<&Fact>) -> bool {
     since.is_some_and(|fact| case.world.now_us() > fact.at_us + PATIENCE_US)
 }
 
-fn running_nodes(case: Case<'_>) -> impl Iterator<Item = (u32, &Cluster)> {
+fn running_nodes(case: Case<'_>) -> impl Iterator<Item = (NodeId, &Cluster)> {
     let running = (0..).zip(case.world.nodes()).filter(move |&(node, _)| is_running(case, node));
     running.filter_map(|(index, node)| Some((index, node?.cluster()?)))
 }
@@ -110,7 +111,7 @@ fn of_replicas(case: Case<'_>) -> Obstacle {
 }
 
 /// Returns what keeps one replica from taking over.
-fn of_replica(case: Case<'_>, node: u32) -> Obstacle {
+fn of_replica(case: Case<'_>, node: NodeId) -> Obstacle {
     let Case { world, election } = case;
     let name = case.name(node);
     let Some(wait) = world.node_at(node).and_then(|server| server.takeover_wait(world.clocks_of(node)))
@@ -153,7 +154,7 @@ fn of_sentinels(case: Case<'_>) -> Obstacle {
         [Tilt, DownAfter, Quorum, Majority, Retry, Votes, NoReplica, Promotion];
 
     let Case { world, election } = case;
-    let running: Vec<u32> = world.sentinels().filter(|&node| is_running(case, node)).collect();
+    let running: Vec<NodeId> = world.sentinels().filter(|&node| is_running(case, node)).collect();
     let request = election.facts.iter().rfind(|fact| matches!(fact.kind, Kind::Asks { .. }));
     let mut furthest = None;
     let mut obstacle =
@@ -195,7 +196,7 @@ fn is_split(case: Case<'_>, request: Option<&Fact>) -> bool {
         Kind::Votes { epoch, candidate } if epoch == last => Some(candidate),
         _ => None,
     };
-    let votes: Vec<u32> = case.election.facts.iter().filter_map(candidate).collect();
+    let votes: Vec<NodeId> = case.election.facts.iter().filter_map(candidate).collect();
     let needed = case.election.rules.votes_needed as usize;
     votes.len() >= needed && votes.iter().all(|one| votes.iter().filter(|&vote| vote == one).count() < needed)
 }

@@ -8,6 +8,7 @@ use super::Case;
 use super::phases::Axis;
 use crate::memory::elections::record::{Abort, Evidence, Fact, Kind, Role, Trigger};
 use vitrine_core::sim::trace::Life;
+use vitrine_data::NodeId;
 use vitrine_protocol::questions::stage::failover::{Message, MessageKind, Step};
 
 /// Returns one sentence for each fact that is worth listing.
@@ -100,7 +101,7 @@ pub fn messages(case: Case<'_>, facts: &[&Fact], axis: &Axis) -> Vec<Message> {
     let mut messages = Vec::new();
     for (index, fact) in facts.iter().enumerate() {
         // Links this fact to the last matching one, on the sender's lane if that is known.
-        let mut link = |kind, sender: Option<u32>, is_cause: &dyn Fn(&Kind) -> bool| {
+        let mut link = |kind, sender: Option<NodeId>, is_cause: &dyn Fn(&Kind) -> bool| {
             let mut earlier = facts[..index]
                 .iter()
                 .filter(|other| other.node != fact.node && sender.is_none_or(|node| node == other.node));

@@ -7,6 +7,7 @@ use crate::testing::{hash, run_to, world};
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::sim::sweep::draw::draw;
 use vitrine_core::sim::trace::{TRACE_RECORDS_MAX, TraceClass, TraceFilter, TraceKind};
+use vitrine_data::NodeId;
 use vitrine_protocol::questions::stage::failover::{MessageKind, Moment};
 
 const CLUSTER: &str = "seed 7\ncluster shards 3 replicas 1 timeout 2s";
@@ -218,14 +219,14 @@ enum Sign {
 }
 
 struct Traced {
-    node: u32,
+    node: NodeId,
     at_us: u64,
     sign: Sign,
     /// The candidate of a vote, or the voter of a receipt.
-    other: Option<u32>,
+    other: Option<NodeId>,
 }
 
-fn traced(world: &World, node: u32, at_us: u64, event: &Event) -> Option<Traced> {
+fn traced(world: &World, node: NodeId, at_us: u64, event: &Event) -> Option<Traced> {
     let found = |sign, other| Some(Traced { node, at_us, sign, other });
     match event {
         Event::Opinion { opinion: Opinion::Suspected, .. } => found(Sign::Suspicion, None),

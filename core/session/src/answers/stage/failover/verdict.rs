@@ -8,6 +8,7 @@ use super::{Case, obstacle};
 use crate::memory::Memory;
 use crate::memory::elections::record::{Abort, End, Kind, Outcome, Trigger};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::questions::stage::failover::{Phase, Progress, Verdict};
 use vitrine_protocol::shared::words::duration;
 
@@ -59,7 +60,7 @@ pub fn of(case: Case<'_>, phases: &[Phase]) -> Verdict {
 }
 
 /// Describes a failover that promoted the node `by`.
-fn replaced(case: Case<'_>, phases: &[Phase], end: End, by: u32, epoch: u64) -> Verdict {
+fn replaced(case: Case<'_>, phases: &[Phase], end: End, by: NodeId, epoch: u64) -> Verdict {
     let election = case.election;
     let master = case.master();
     let winner = case.name(by);

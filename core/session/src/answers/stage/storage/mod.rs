@@ -21,6 +21,7 @@ use vitrine_core::node::Node;
 use vitrine_core::sim::disk::FileShares;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_protocol::model::NodeIndex;
 use vitrine_protocol::model::storage::Startup;
 use vitrine_protocol::questions::stage::storage::{Scope, Server, Storage};
@@ -33,8 +34,7 @@ const PAGE_LEN: u64 = 4096;
 impl Answerable for Storage {
     fn answer(self, engine: &Engine) -> Result<Vec<Server>, String> {
         let world = engine.world();
-        let data_nodes =
-            Vec::from_iter((0..world.setup().nodes.len() as u32).filter(|&node| holds_data(world, node)));
+        let data_nodes = Vec::from_iter(node_ids(world).filter(|&node| holds_data(world, node)));
         let candidates = [self.node.map(u32::from), focus(world), data_nodes.first().copied()];
         let Some(chosen) = candidates.into_iter().flatten().find(|node| data_nodes.contains(node)) else {
             return Ok(Vec::new());
@@ -53,12 +53,12 @@ impl Answerable for Storage {
     }
 }
 
-fn holds_data(world: &World, node: u32) -> bool {
+fn holds_data(world: &World, node: NodeId) -> bool {
     !world.is_removed(node) && world.program_of(node).is_some_and(|program| program.holds_data())
 }
 
 /// Returns the node that the user last acted on.
-fn focus(world: &World) -> Option<u32> {
+fn focus(world: &World) -> Option<NodeId> {
     match Memory::of(world).storage.focus? {
         Focus::Node(node) => Some(node),
         Focus::Terminal(terminal) => {
@@ -70,7 +70,7 @@ fn focus(world: &World) -> Option<u32> {
 }
 
 /// Returns a master and a replica, one of which is `node`. Without a current pair, returns a former one.
-fn pair(world: &World, node: u32, data_nodes: &[u32]) -> Option<[u32; 2]> {
+fn pair(world: &World, node: NodeId, data_nodes: &[u32]) -> Option<[u32; 2]> {
     let followed = &Memory::of(world).followed;
     let current =
         data_nodes.iter().filter_map(|&replica| Some([world.master_followed_by(replica)?, replica]));
@@ -133,7 +133,7 @@ impl Host<'_> {
 }
 
 /// Reads a server. Its values are compared with those of `partner`.
-fn server(world: &World, index: u32, partner: Option<u32>) -> Option<Server> {
+fn server(world: &World, index: NodeId, partner: Option<NodeId>) -> Option<Server> {
     let entry = world.node_entry(index)?;
     let node = world.node_at(index);
     let next_conf = world.next_conf(index);

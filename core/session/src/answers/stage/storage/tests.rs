@@ -9,6 +9,7 @@ use crate::testing::{formed, hash, run_to, told, typed, world};
 use vitrine_core::sim::sweep::draw::draw;
 use vitrine_core::sim::world::World;
 use vitrine_core::sim::{Action, Fault};
+use vitrine_data::{NodeId, node_ids};
 use vitrine_protocol::model::storage::{DataFile, Removal, Startup};
 use vitrine_protocol::questions::stage::storage::*;
 
@@ -197,7 +198,7 @@ struct Compared {
 }
 
 /// Kills and starts a node in a copy, and compares its log and its keys with what the view said.
-fn compare_with_restart(world: &World, index: u32, compared: &mut Compared) {
+fn compare_with_restart(world: &World, index: NodeId, compared: &mut Compared) {
     let name = world.name_of_host(index);
     let context = format!("seed {}, {name} at {} µs", world.setup().seed, world.now_us());
     let view = server(world, index, None).unwrap();
@@ -250,7 +251,7 @@ fn a_restart_loads_what_the_view_says_in_100_sweep_seeds() {
         Memory::attach(&mut world, Gatherer::new(&case.setup));
         case.play(&mut world, |_| {});
 
-        for index in (0..world.setup().nodes.len() as u32).filter(|&index| super::holds_data(&world, index)) {
+        for index in node_ids(&world).filter(|&index| super::holds_data(&world, index)) {
             compare_with_restart(&world, index, &mut compared);
         }
     }

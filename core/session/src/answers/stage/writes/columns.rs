@@ -8,7 +8,7 @@ use super::sequence::{STRANDED, Sequence};
 use crate::preview::legible;
 use std::ops::Range;
 use vitrine_core::sim::ledger::{Holds, Status};
-use vitrine_data::SECOND_US;
+use vitrine_data::{NodeId, SECOND_US};
 use vitrine_protocol::questions::stage::writes::{Cell, Column, ShardWrites};
 
 /// The width of a summary, in ordinary columns.
@@ -112,14 +112,14 @@ fn around_loss(loss: Range<u64>, total: u64, width: u64) -> Plan {
 }
 
 /// Returns the counts for any range of writes.
-pub fn count(range: &Range<u64>, writes: &Sequence, nodes: &[u32]) -> Column {
+pub fn count(range: &Range<u64>, writes: &Sequence, nodes: &[NodeId]) -> Column {
     let mut column = Column { writes: range.clone(), ..Column::default() };
     fill(&mut column, writes, nodes);
     column
 }
 
 /// Counts a column's writes by status, and by where each of `nodes` holds them.
-pub fn fill(column: &mut Column, writes: &Sequence, nodes: &[u32]) {
+pub fn fill(column: &mut Column, writes: &Sequence, nodes: &[NodeId]) {
     column.at_us = writes.time_us(column.writes.start).unwrap_or(0);
     let request =
         writes.get(column.writes.start).and_then(|(_, write)| write?.request).filter(|_| column.count() == 1);

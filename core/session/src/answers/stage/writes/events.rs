@@ -13,6 +13,7 @@ use vitrine_core::sim::fault::Shape;
 use vitrine_core::sim::ledger::reader::{DataEvent, DataEventKind};
 use vitrine_core::sim::model::{FaultKind, Op};
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
 use vitrine_protocol::questions::stage::writes::Event;
 
@@ -21,7 +22,7 @@ const EVENTS_MAX: usize = 5;
 const SEARCHED_MAX: usize = 500;
 
 /// Returns the events from the write before the range until the write after it, or until the range was lost.
-pub fn around(world: &World, writes: &Sequence, nodes: &[u32], range: Range<u64>) -> Vec<Event> {
+pub fn around(world: &World, writes: &Sequence, nodes: &[NodeId], range: Range<u64>) -> Vec<Event> {
     let Some(last) = writes.batches(&range).next_back() else { return Vec::new() };
     let ledger = &writes.ledger;
     let is_loss = writes.loss.as_ref() == Some(&range);
@@ -61,7 +62,7 @@ pub fn around(world: &World, writes: &Sequence, nodes: &[u32], range: Range<u64>
 }
 
 /// Returns the restarts of these nodes in a period.
-fn restarts(world: &World, nodes: &[u32], period: &RangeInclusive<u64>) -> Vec<Event> {
+fn restarts(world: &World, nodes: &[NodeId], period: &RangeInclusive<u64>) -> Vec<Event> {
     let restart = |item: &TapeItem| {
         let &TapeItem::Mark { node: Some(node), at_us, mark: TapeMark::Restart, .. } = item else {
             return None;
@@ -79,7 +80,7 @@ fn restarts(world: &World, nodes: &[u32], period: &RangeInclusive<u64>) -> Vec<E
 
 /// Returns the last fault of the writer's process, disk or links that began in the period, or began earlier
 /// and is still active. A fault that isolates the writer is preferred.
-fn fault(world: &World, nodes: &[u32], period: RangeInclusive<u64>) -> Option<Event> {
+fn fault(world: &World, nodes: &[NodeId], period: RangeInclusive<u64>) -> Option<Event> {
     let names: Vec<&str> = nodes.iter().map(|&node| world.name_of_host(node)).collect();
     let actions = world.op_log();
     let active = world.active_faults();

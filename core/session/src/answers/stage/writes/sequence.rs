@@ -9,6 +9,7 @@ use std::ops::Range;
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::ledger::reader::{Batch, Reader, Single};
 use vitrine_core::sim::ledger::{Holds, Risk, Status};
+use vitrine_data::NodeId;
 
 pub const STRANDED: Status = Status::AtRisk(Risk::Stranded);
 
@@ -155,7 +156,7 @@ impl<'a> Sequence<'a> {
         let end = self.entries[newest].numbers.end;
         let is_exposed = |batch: &Batch<'a>| {
             let is_fragile =
-                |(node, place): (u32, Holds)| node == writer && (is_replicated || place != Holds::Durable);
+                |(node, place): (NodeId, Holds)| node == writer && (is_replicated || place != Holds::Durable);
             batch.held().next().is_some() && batch.held().all(is_fragile)
         };
         let acknowledged = self.entries.iter().rev().filter(|entry| entry.batch.is_acknowledged);

@@ -9,6 +9,7 @@ use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::ledger::Status;
 use vitrine_core::sim::ledger::reader::{Batch, Reader};
 use vitrine_core::sim::{model::Op, world::World};
+use vitrine_data::NodeId;
 use vitrine_protocol::model::Cluster;
 use vitrine_protocol::questions::stage::writes::ShardWrites;
 use vitrine_protocol::shared::{join_names::spell, words};
@@ -46,7 +47,7 @@ impl<'a> Shards<'a> {
         self.servers().filter(move |&node| self.shard_by_node[node] == shard)
     }
 
-    pub fn of_server(&self, node: u32) -> Option<u16> {
+    pub fn of_server(&self, node: NodeId) -> Option<u16> {
         self.shard_by_node.get(node as usize).copied().filter(|shard| self.ids.contains(shard))
     }
 
@@ -115,8 +116,8 @@ impl<'a> Shards<'a> {
     }
 
     /// Returns the nodes to draw: the writer of the batch in focus, the masters, and then the replicas.
-    pub fn rows(&self, shard: u16, focus: Option<&Batch>) -> Vec<u32> {
-        let mut nodes: Vec<u32> = self.members(shard).map(|node| node as u32).collect();
+    pub fn rows(&self, shard: u16, focus: Option<&Batch>) -> Vec<NodeId> {
+        let mut nodes: Vec<NodeId> = self.members(shard).map(|node| node as u32).collect();
         let writer = focus.map(|batch| batch.writer);
         nodes.extend(writer.filter(|writer| !nodes.contains(writer)));
         nodes.order_by_key(|&node| (Some(node) != writer, !self.cluster.nodes[node as usize].master));

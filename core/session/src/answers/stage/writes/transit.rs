@@ -7,6 +7,7 @@ use super::sequence::Sequence;
 use vitrine_core::sim::ledger::Holds;
 use vitrine_core::sim::trace::Channel;
 use vitrine_core::sim::world::World;
+use vitrine_data::NodeId;
 use vitrine_protocol::model::{Cluster, LinkState};
 use vitrine_protocol::questions::stage::writes::{Column, Transit};
 
@@ -14,7 +15,7 @@ use vitrine_protocol::questions::stage::writes::{Column, Transit};
 const SEGMENTS_MAX: usize = 20_000;
 
 /// Marks the cells whose write has not reached a replica yet: it is on the network, or waits on the master.
-pub fn add(world: &World, cluster: &Cluster, writes: &Sequence, nodes: &[u32], columns: &mut [Column]) {
+pub fn add(world: &World, cluster: &Cluster, writes: &Sequence, nodes: &[NodeId], columns: &mut [Column]) {
     let in_flight = world.in_flight_up_to(SEGMENTS_MAX);
     for (row, &replica) in nodes.iter().enumerate() {
         let node = &cluster.nodes[replica as usize];
@@ -28,7 +29,7 @@ pub fn add(world: &World, cluster: &Cluster, writes: &Sequence, nodes: &[u32], c
 
         let transit = |number: u64| {
             let (batch, write) = writes.get(number)?;
-            let has = |node: u32| batch.is_held(node, Holds::Memory);
+            let has = |node: NodeId| batch.is_held(node, Holds::Memory);
             // The kernel still delivers what a killed master had sent.
             let was_sent = batch.writer == master && world.node_at(master).is_none();
             if has(replica) || !(has(master) || was_sent) {

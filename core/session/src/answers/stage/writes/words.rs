@@ -13,6 +13,7 @@ use vitrine_core::config::{AppendFsync, Config};
 use vitrine_core::sim::ledger::reader::{Batch, DataEvent, DataEventKind};
 use vitrine_core::sim::ledger::{CauseKind, Holds, Risk, Status};
 use vitrine_core::sim::{Life, world::World};
+use vitrine_data::NodeId;
 use vitrine_protocol::model::NodeIndex;
 use vitrine_protocol::questions::stage::writes::{Cell, Column, Row};
 use vitrine_protocol::shared::words::{amount, clock_short, thousands};
@@ -128,9 +129,9 @@ fn persistence(startup: &Config, running: Option<&Config>) -> &'static str {
 
 /// Returns one row for each node, with notes on why its memory or disk lacks the lost writes. A note appears
 /// only if it is true of both the first and the last batch that is missing there.
-pub fn rows(world: &World, writes: &Sequence, nodes: &[u32], loss: Option<&Range<u64>>) -> Vec<Row> {
+pub fn rows(world: &World, writes: &Sequence, nodes: &[NodeId], loss: Option<&Range<u64>>) -> Vec<Row> {
     let lost: Vec<&Batch> = loss.into_iter().flat_map(|range| writes.batches(range)).collect();
-    let row = |&node: &u32| {
+    let row = |&node: &NodeId| {
         // `Some(None)` means that the place lacks the writes, but no recorded event erased them there.
         let last_erasure = |place: Holds| {
             let lacking = || lost.iter().filter(|batch| !batch.is_held(node, place));
@@ -172,7 +173,7 @@ pub fn rows(world: &World, writes: &Sequence, nodes: &[u32], loss: Option<&Range
 
 /// Describes a range of writes: what they were, what the application was told, where they are, and the status
 /// of the least safe one.
-pub fn story(world: &World, writes: &Sequence, nodes: &[u32], range: &Range<u64>) -> Option<String> {
+pub fn story(world: &World, writes: &Sequence, nodes: &[NodeId], range: &Range<u64>) -> Option<String> {
     let range = Some(range.start..range.end.min(writes.total())).filter(|range| !range.is_empty())?;
     let column = columns::count(&range, writes, nodes);
     let (first, write) = writes.get(range.start)?;

@@ -28,6 +28,7 @@ use vitrine_core::node::Node;
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::view::TapeKind;
 use vitrine_core::sim::world::World;
+use vitrine_data::{NodeId, node_ids};
 use vitrine_protocol::questions::why::Fact;
 use vitrine_protocol::shared::join_names::spell;
 use vitrine_protocol::shared::words;
@@ -46,7 +47,7 @@ const NO_FAULT: &str = " No active fault explains the silence: the fault has end
 #[derive(Clone, Copy)]
 pub struct Subject<'a> {
     pub world: &'a World,
-    pub index: u32,
+    pub index: NodeId,
 }
 
 impl std::fmt::Display for Subject<'_> {
@@ -78,12 +79,12 @@ impl<'a> Subject<'a> {
         self.world.node_at(self.index)
     }
 
-    fn other(self, index: u32) -> Subject<'a> {
+    fn other(self, index: NodeId) -> Subject<'a> {
         Subject { index, ..self }
     }
 
     fn all(self) -> impl Iterator<Item = Subject<'a>> {
-        (0..self.world.setup().nodes.len() as u32).map(move |index| self.other(index))
+        node_ids(self.world).map(move |index| self.other(index))
     }
 
     /// The node that has or had a cluster id.

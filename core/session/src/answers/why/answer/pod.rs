@@ -6,6 +6,7 @@ use super::{Subject, process};
 use vitrine_core::sim::kubernetes::{Kind, PodStatus};
 use vitrine_core::sim::model::FaultKind;
 use vitrine_core::sim::trace::Life;
+use vitrine_data::NodeId;
 
 /// Returns the text of a pod's last event with this reason.
 fn last_event<'a>(it: Subject<'a>, pod: &PodStatus, reason: &str) -> Option<&'a str> {
@@ -42,7 +43,7 @@ fn cause(it: Subject<'_>, pod: &PodStatus, life: &Life, since_us: u64) -> String
         return format!("its pod {name} is Pending, because no machine takes it{why}");
     }
 
-    let is_its = |node: Option<u32>| node.is_none_or(|node| node == it.index);
+    let is_its = |node: Option<NodeId>| node.is_none_or(|node| node == it.index);
     let exit = (pod.init_containers.iter().filter(|init| !init.is_ready))
         .chain(pod.containers.iter().filter(|container| container.node.is_some() && is_its(container.node)))
         .find_map(|container| Some((container, container.last_exit.filter(|_| !container.is_running)?.1)));
