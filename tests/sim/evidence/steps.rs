@@ -288,6 +288,10 @@ fn a_repeated_fault_must_not_outlast_the_checks() {
 fn a_message_without_subscribers_is_not_ok() {
     assert_fails(WITH_AOF, "A1> PUBLISH news hello\nexpect ok", "no subscriber");
     assert_sound(CLUSTER, "B1> SUBSCRIBE news\nA1> PUBLISH news hello\nexpect ok");
+    assert_sound(
+        CLUSTER,
+        "B1> CLIENT PAUSE 5000 WRITE\nB1> SUBSCRIBE news\nA1> PUBLISH news hello\nexpect ok",
+    );
     assert_sound(CLUSTER, "B1> PSUBSCRIBE new*\nA1> PUBLISH news hello\nexpect ok");
     assert_fails(CLUSTER, "B1> PSUBSCRIBE orders.*\nA1> PUBLISH news hello\nexpect ok", "no subscriber");
     assert_fails(CLUSTER, "B1> SUBSCRIBE news\ncluster> SPUBLISH news hello\nexpect ok", "no subscriber");

@@ -43,19 +43,21 @@ fn needs_key(name: &str) -> bool {
 
 /// Returns true if any server has a client that receives what `command` publishes to this channel.
 fn has_subscribers(world: &World, command: &str, channel: &str) -> bool {
-    // No command lists the subscribed patterns, so publish on a clone of each server and count the receivers.
-    let question = match command {
-        "spublish" => vec!["PUBSUB", "SHARDNUMSUB", channel],
-        _ => vec!["PUBLISH", channel, ""],
-    };
-    let questions = [question];
-    let is_positive = |value: &Value| matches!(value, Value::Integer(1..));
-
     world.hosts.data_procs().any(|process| {
-        let replies = world.peek(&process.name, &questions).unwrap_or_default();
-        replies.iter().any(|reply| match reply {
-            Value::Array(pair) => pair.iter().any(is_positive),
-            count => is_positive(count),
-        })
+        // Returns the number in a clone's reply, or `None` if it has not replied with one.
+        let count = |question: &[&str]| match world.peek(&process.name, &[question.to_vec()]).ok()?.pop()? {
+            Value::Array(pair) => pair.last()?.as_integer(),
+            reply => reply.as_integer(),
+        };
+
+        let receivers = if command == "spublish" {
+            count(&["PUBSUB", "SHARDNUMSUB", channel])
+        } else {
+            // No command lists the subscribed patterns, so publish on the clone. If a write pause postpones
+            // that, assume that any pattern matches.
+            count(&["PUBLISH", channel, ""])
+                .or_else(|| count(&["PUBSUB", "NUMSUB", channel]).max(count(&["PUBSUB", "NUMPAT"])))
+        };
+        receivers > Some(0)
     })
 }
