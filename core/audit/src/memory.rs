@@ -157,7 +157,7 @@ const OTHER_SYMPTOM: Restart = Restart::NotTried("filling or restarting it cause
 
 /// Returns the members of a shard that a probe could kill while they load, one for each container of the
 /// manifest. There are none if the user has declared a size, because the other failures test that one.
-fn probed_members(world: &World, shard: &Shard) -> Vec<u32> {
+fn probed_members(world: &World, shard: &Shard) -> Vec<NodeId> {
     // A replica without files loads its master's data instead.
     let loads =
         |node: NodeId| node != shard.master || config_of(world, node).and_then(save_command).is_some();

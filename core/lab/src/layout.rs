@@ -107,7 +107,7 @@ pub fn is_loopback(ip: &str) -> bool {
 }
 
 /// Returns the node that a Sentinel reaches at an address. A loopback address can mean its own host.
-pub fn node_at(world: &World, sentinel: NodeId, place: &Place) -> Option<u32> {
+pub fn node_at(world: &World, sentinel: NodeId, place: &Place) -> Option<NodeId> {
     world.node_at_place(place).or_else(|| {
         let own = world.node_entry(sentinel).filter(|_| is_loopback(&place.0))?;
         world.node_at_place(&(own.ip, place.1))
@@ -115,7 +115,7 @@ pub fn node_at(world: &World, sentinel: NodeId, place: &Place) -> Option<u32> {
 }
 
 /// Returns the master at the top of a node's replication chain, or the master that has replaced it.
-fn master_of(world: &World, mut node: NodeId) -> Option<u32> {
+fn master_of(world: &World, mut node: NodeId) -> Option<NodeId> {
     for _ in 0..CHAIN_LEN_MAX {
         let server = world.node_at(node)?;
         if !server.is_replica() {

@@ -22,7 +22,7 @@ pub fn container_of(world: &World, node: NodeId) -> Option<(&Workload, &Containe
 }
 
 /// Returns the nodes in a node's pod, servers first.
-pub fn nodes_beside(world: &World, node: NodeId) -> Vec<u32> {
+pub fn nodes_beside(world: &World, node: NodeId) -> Vec<NodeId> {
     let containers = world.pod_of(node).map(|pod| pod.containers).unwrap_or_default();
     let mut nodes: Vec<NodeId> = containers.iter().filter_map(|it| it.node).collect();
     nodes.order();

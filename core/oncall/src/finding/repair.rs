@@ -63,7 +63,7 @@ pub enum Plan {
 pub struct Repair {
     pub operator: Operator,
     /// The nodes whose terminal has sent `AUTH`, each with its number of starts then.
-    logged_in: OrdSet<(u32, u32)>,
+    logged_in: OrdSet<(NodeId, u32)>,
     /// The commands that have succeeded so far.
     pub lines: Vec<String>,
     /// The fix as an instruction, and the index of its first line.

@@ -75,7 +75,7 @@ impl Roles {
     }
 
     /// Returns the node to which the clients of a former master write now, if that is known.
-    pub fn server_of(&self, master: NodeId, application: &Application) -> Option<u32> {
+    pub fn server_of(&self, master: NodeId, application: &Application) -> Option<NodeId> {
         let (_, app) = self.shards.iter().find(|(shard, _)| shard.master == master)?;
         application.apps.get(app.as_ref()?)?.master
     }

@@ -17,6 +17,7 @@ use crate::rehearsal::Rehearsal;
 use crate::variation::PEAK;
 use vitrine_collections::OrdSet;
 use vitrine_data::NodeId;
+use vitrine_data::runbook::LineNumber;
 use vitrine_files::word_list::is_in;
 
 /// The commands that can change keys that are not among their arguments.
@@ -30,7 +31,7 @@ impl Rehearsal {
     }
 
     /// Returns the master at the top of a node's chain of replicas, or else the node itself.
-    pub fn master_of(&self, node: NodeId) -> u32 {
+    pub fn master_of(&self, node: NodeId) -> NodeId {
         let chain = std::iter::successors(Some(node), |&node| self.judge.node(node)?.master);
 
         // Replicas can form a cycle, so the walk is bounded.
@@ -39,7 +40,7 @@ impl Rehearsal {
     }
 
     /// Returns a node's master before the first line, or else the node itself.
-    pub fn initial_master_of(&self, node: NodeId) -> u32 {
+    pub fn initial_master_of(&self, node: NodeId) -> NodeId {
         let chain = std::iter::successors(Some(node), |&node| self.judge.initial.get(node as usize)?.master);
         chain.take(self.judge.nodes.len()).last().unwrap_or(node)
     }
@@ -49,7 +50,7 @@ impl Rehearsal {
     }
 
     /// Returns all masters of a node's cluster, or else the node itself.
-    pub fn with_other_shards(&self, node: NodeId) -> Vec<u32> {
+    pub fn with_other_shards(&self, node: NodeId) -> Vec<NodeId> {
         let Some(view) = self.world.node_at(node).and_then(|it| it.cluster_view()) else { return vec![node] };
         let is_known =
             |&other: &NodeId| view.nodes.iter().any(|it| it.name == self.judge.nodes[other as usize].id);
@@ -246,7 +247,7 @@ impl Rehearsal {
     }
 
     /// Returns the line that most likely made a node lose keys, if no command deleted them.
-    pub fn line_of_loss(&self, node: NodeId) -> u32 {
+    pub fn line_of_loss(&self, node: NodeId) -> LineNumber {
         use crate::observed::Aspect::{Keys, Process, Role};
         let aspects = if self.judge.is_replica(node) { [Role, Keys, Process] } else { [Keys, Process, Role] };
         let mut lines = aspects.into_iter().map(|aspect| self.judge.cause(node, aspect));

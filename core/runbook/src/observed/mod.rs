@@ -183,7 +183,7 @@ impl Judge {
     }
 
     /// Returns the line that last changed an aspect of a node; 0 if none has.
-    pub fn cause(&self, node: NodeId, aspect: Aspect) -> u32 {
+    pub fn cause(&self, node: NodeId, aspect: Aspect) -> LineNumber {
         self.causes.get(&(node, aspect)).copied().unwrap_or(0)
     }
 

@@ -1,5 +1,6 @@
 //! The state of kubectl during a runbook's run: its shells in pods, and its forwarded ports.
 
+use crate::observed::pods::PodUid;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use vitrine_data::NodeId;
@@ -12,7 +13,7 @@ pub struct PodShell {
     pub pod: String,
     /// Empty for the temporary pod of `kubectl run`, which is not part of the world.
     pub container: String,
-    pub pod_uid: u32,
+    pub pod_uid: PodUid,
     /// The container's restart count when the shell started.
     pub restarts: u32,
     pub environment: Environment,
@@ -41,7 +42,7 @@ impl PodShell {
 /// The far end of a forwarded port.
 pub struct Forward {
     /// The UID of the pod.
-    pub uid: u32,
+    pub uid: PodUid,
     pub node: NodeId,
 }
 

@@ -125,7 +125,7 @@ pub struct Episode {
 pub struct Detach {
     pub at_us: u64,
     pub node: NodeId,
-    pub from: u32,
+    pub from: NodeId,
 }
 
 /// The number of lost writes at the latest action. The ledger dates the cause of a loss, but the last copy of a

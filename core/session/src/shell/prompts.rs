@@ -11,6 +11,7 @@ use super::client::{Route, VALUED};
 use super::servers::{DEFAULT_PORT, LOOPBACK, Server, is_loopback};
 use super::{Client, Effect, Shell, file_name};
 use vitrine_core::sim::language::expand;
+use vitrine_data::NodeId;
 use vitrine_protocol::TermEntry;
 use vitrine_runbook::bash::Run;
 use vitrine_runbook::bash::options::Options;
@@ -22,7 +23,7 @@ pub enum Connection {
     #[default]
     Own,
     /// The server with this number, which redis-cli or a prompt has chosen.
-    Chosen(u32),
+    Chosen(NodeId),
     Failed,
 }
 

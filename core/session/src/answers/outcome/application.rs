@@ -31,7 +31,7 @@ pub fn masters(world: &World) -> impl Iterator<Item = NodeId> {
 }
 
 /// Returns the running replicas of a master.
-pub fn replicas(world: &World, master: NodeId) -> impl Iterator<Item = u32> {
+pub fn replicas(world: &World, master: NodeId) -> impl Iterator<Item = NodeId> {
     let known = (0..).zip(&Memory::of(world).followed).filter(move |(_, of)| **of == Some(master));
     known.map(|(node, _)| node).filter(move |&node| world.master_followed_by(node) == Some(master))
 }

@@ -287,7 +287,7 @@ fn has_lost_power(world: &World, node: NodeId) -> bool {
 }
 
 /// Returns a stopped node and, if it lost power, all others without power. They may be why no replica takes over.
-fn stopped_with(world: &World, node: NodeId) -> Vec<u32> {
+fn stopped_with(world: &World, node: NodeId) -> Vec<NodeId> {
     if !has_lost_power(world, node) {
         return vec![node];
     }

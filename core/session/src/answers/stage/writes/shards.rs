@@ -126,7 +126,7 @@ impl<'a> Shards<'a> {
 }
 
 /// Returns the time and the node of the last write from a terminal.
-fn last_typed_write(world: &World) -> Option<(u64, u32)> {
+fn last_typed_write(world: &World) -> Option<(u64, NodeId)> {
     let terminal = |op: &Op| if let Op::TypeLine { terminal, .. } = op { Some(*terminal) } else { None };
     let recent = world.op_log().iter().rev().take(ACTIONS_MAX);
     let terminals: OrdSet<u32> = recent.filter_map(|record| terminal(&record.op)).collect();
