@@ -60,9 +60,9 @@ pub const SAMPLE_CONNECTION: GapClass = GapClass { id: "sample-connection", impa
 pub const SHARED_NAME: GapClass = GapClass { id: "shared-name", impact: GapImpact::Unknown };
 /// A command replaces the one that loads the image's modules.
 pub const UNLOADED_MODULE: GapClass = GapClass { id: "unloaded-module", impact: GapImpact::Unknown };
-/// An address fails unless the application corrects it, which its files do not show.
+/// An address fails unless the application or a kustomization corrects it, which the files do not show.
 pub const UNCERTAIN_ADDRESS: GapClass = GapClass { id: "uncertain-address", impact: GapImpact::Unknown };
-/// A NetworkPolicy blocks a connection between nodes, unless a kustomization changes it or their labels.
+/// A NetworkPolicy blocks a connection to a node, unless a kustomization changes it or the pods' labels.
 pub const UNCERTAIN_POLICY: GapClass = GapClass { id: "uncertain-policy", impact: GapImpact::Unknown };
 /// Only a part of the setup was opened.
 pub const PARTIAL_SETUP: GapClass = GapClass { id: "partial-setup", impact: GapImpact::Unknown };

@@ -815,3 +815,81 @@ fn lost_data_names_a_claim_at_the_wrong_path() {
         .expect(1, "error[ephemeral-data]")
         .expect(1, "The mount at `/var/lib/redis` does not cover it.");
 }
+
+/// Returns a [`pod`] that is not named `app`. The server's manifest has that word, so a kustomization would take
+/// the pod for a part of the server.
+fn web_pod(variables: &str) -> String {
+    pod(variables).replace("name: app", "name: web")
+}
+
+/// Checks manifests beside a kustomization that lists them, and has the further lines `more`.
+#[track_caller]
+fn check_kustomized(files: &[(&str, &str)], more: &str, code: i32, expected: &[&str]) {
+    let names = Vec::from_iter(files.iter().map(|it| it.0)).join(", ");
+    let kustomization = format!("resources: [{names}]\n{more}\n");
+    check(&[files, &[("kustomization.yaml", &kustomization)]].concat(), "--allow-missing", code, expected);
+}
+
+#[test]
+fn a_kustomization_does_not_excuse_a_policy_that_blocks_the_application() {
+    let server = stateful_set("");
+    let app = web_pod("REDIS_HOST: redis");
+    let with = |policy: &str, more: &str, code: i32, expected: &[&str]| {
+        check_kustomized(
+            &[("db.yaml", &server), ("app.yaml", &app), ("policy.yaml", policy)],
+            more,
+            code,
+            expected,
+        );
+    };
+    let blocking = ingress_policy("{port: 9121}");
+    for more in ["", "namespace: shop", "commonLabels: {team: a}"] {
+        with(&blocking, more, 2, &["uncertain-policy app.yaml:4"]);
+    }
+    with(&ingress_policy("{port: 6379}"), "", 0, &[]);
+
+    let for_team = ingress_policy("").replace("ports: []", "from: [{podSelector: {matchLabels: {team: a}}}]");
+    with(&for_team, "commonLabels: {team: a}", 0, &["doubtful-address app.yaml:4"]);
+    with(&for_team, "commonLabels: {team: b}", 2, &["uncertain-policy app.yaml:4"]);
+}
+
+#[test]
+fn a_kustomization_excuses_an_address_only_if_it_repairs_it() {
+    let server = stateful_set("");
+    let with = |app: &str, more: &str, code: i32, finding: &str| {
+        check_kustomized(&[("db.yaml", &server), ("app.yaml", app)], more, code, &[finding]);
+    };
+    let elsewhere = web_pod("REDIS_HOST: redis").replace("namespace: shop", "namespace: web");
+    with(&elsewhere, "", 2, "uncertain-address app.yaml:4");
+    with(&elsewhere, "namespace: shop", 0, "doubtful-address app.yaml:4");
+    with(&web_pod("REDIS_HOST: redis.web.svc"), "namespace: shop", 2, "uncertain-address app.yaml:4");
+    with(&web_pod("REDIS_HOST: redis-7.redis"), "", 1, "app-address app.yaml:4");
+
+    let laravel = web_pod("REDIS_HOST: redis").replace("image: shop", "image: shop, args: [php, artisan]");
+    with(&laravel, "", 2, "uncertain-address app.yaml:4");
+
+    let for_team = web_pod("REDIS_HOST: store")
+        + "---\napiVersion: v1\nkind: Service\nmetadata: {name: store, namespace: shop}\n\
+           spec: {selector: {app: redis, team: a}, ports: [{port: 6379}]}\n";
+    with(&for_team, "", 2, "uncertain-address app.yaml:4");
+    with(&for_team, "commonLabels: {team: a}", 0, "doubtful-address app.yaml:4");
+}
+
+#[test]
+fn a_kustomization_does_not_hide_that_the_application_misses_a_failover() {
+    let script = "printf \"sentinel resolve-hostnames yes\\nsentinel monitor m redis 6379 1\\n\
+        sentinel down-after-milliseconds m 1000\\n\" > /data/s.conf; exec redis-sentinel /data/s.conf";
+    let sentinel = as_copy(&stateful_set(""))
+        .replace("copy", "watch")
+        .replace("port: 6379", "port: 26379")
+        .replace("--appendonly, 'yes', ", &format!("sh, -c, '{script}'"));
+    let replica = as_copy(&stateful_set("--replicaof, redis, '6379'"));
+    let servers = [stateful_set(""), replica, sentinel].join("---\n");
+    let is_fixed = |variables: &str| {
+        let kustomization = ("kustomization.yaml", "resources: [db.yaml, app.yaml]\n");
+        let files = [("db.yaml", &*servers), ("app.yaml", &pod(variables)), kustomization];
+        vitrine(repository(&files), "audit --seeds 1 --no-fixes").stdout.contains("error[app-fixed-master]")
+    };
+    assert!(is_fixed("REDIS_HOST: redis"));
+    assert!(!is_fixed("REDIS_HOST: redis, REDIS_SENTINELS: 'watch:26379'"));
+}

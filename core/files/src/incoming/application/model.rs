@@ -93,13 +93,19 @@ impl Failure {
     pub fn certain_if(self, condition: bool) -> Failure {
         Failure { is_certain: self.is_certain && condition, ..self }
     }
+
+    /// Reports the failure under another ID.
+    pub fn with_class(mut self, class: &'static GapClass) -> Failure {
+        self.remark.class = class;
+        self
+    }
 }
 
 /// Whether the platform adds a variable for a Service to a container.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(in crate::incoming) enum Link {
     Absent,
-    /// A kustomization may rename the Service, or set the variable.
+    /// An overlay may rename the Service, or set the variable.
     Possible,
     Present,
 }

@@ -9,8 +9,10 @@
 //!
 //! The real cluster may differ from the files, so `certain_if` reduces a failure to a warning when in doubt:
 //!
-//! - `is_kustomized`: a kustomization may change namespaces and labels.
 //! - `is_guessed`: the import has a gap, such as a missing object, that may itself cause the failure.
+//! - The namespace or the labels that a kustomization adds would repair it.
+//!
+//! If they would not, a failure that depends on namespaces or labels is an unknown beside a kustomization.
 //!
 //! A server is an endpoint only if it `is_faithful`: it runs, and no gap may have changed its settings. TLS is
 //! such a gap, so for a server with a `tls-port` only the way to it and the use of TLS are checked.
@@ -18,6 +20,7 @@
 use super::super::application::{
     self, Address, Application, Endpoint, Failure, Link, Platform, SocketUsers, Variable, ports_of,
 };
+use super::documents::Document;
 use super::draft::Draft;
 use super::environment::{Environment, is_placeholder};
 use super::fidelity::is_faithful;
@@ -37,11 +40,11 @@ use crate::release::Release;
 use crate::word_list::is_in;
 use vitrine_core::resp;
 use vitrine_core::sim::World;
-use vitrine_core::sim::model::Gap;
+use vitrine_core::sim::model::{Gap, GapClass};
 use vitrine_data::{NodeId, node_ids};
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::fields::{items, kind, name, number, text};
-use vitrine_kubernetes::manifest::{Site, Value};
+use vitrine_kubernetes::manifest::{Labels, Site, Value};
 
 type Endpoints = Result<Vec<Endpoint<NodeId>>, Failure>;
 
@@ -99,6 +102,17 @@ impl Cluster<'_> {
         self.draft.provided.iter().map(|it| &it.object).filter(|it| kind(it) == "Service")
     }
 
+    /// Returns the namespace and the pod labels of one of the provided objects, with what kustomizations add.
+    fn kustomized(&self, object: &Value) -> (&str, Labels) {
+        let document = self.draft.provided.iter().find(|it| it.object == *object);
+        document.map(|it| self.draft.kustomized(it)).unwrap_or_default()
+    }
+
+    /// Turns a failure into the unknown `class` if there is a kustomization, which could still repair it.
+    fn unknown_if_kustomized(&self, failure: Failure, class: &'static GapClass) -> Failure {
+        if self.draft.is_kustomized() { failure.with_class(class) } else { failure }
+    }
+
     /// Splits a DNS name into its parts. Returns `None` for a name outside of the cluster.
     fn parse<'a>(&self, host: &'a str) -> Option<ServiceName<'a>> {
         let labels = Vec::from_iter(host.split('.').take_while(|label| *label != "svc"));
@@ -135,7 +149,10 @@ impl Cluster<'_> {
                 name(service),
                 namespace(service)
             );
-            return Some(Failure::of_host(address, &why).certain_if(!self.draft.is_kustomized));
+            let is_repaired =
+                self.kustomized(service).0 == wanted.namespace.unwrap_or(self.kustomized(client).0);
+            let failure = Failure::of_host(address, &why).certain_if(!is_repaired);
+            return Some(self.unknown_if_kustomized(failure, &classes::UNCERTAIN_ADDRESS));
         }
         if wanted.namespace.is_some_and(|it| it != namespace(client) && it != "default") {
             return None;
@@ -228,11 +245,10 @@ impl Cluster<'_> {
         Ok(faithful)
     }
 
-    /// Returns whether the real pods have the names, labels and namespaces of the simulated ones.
+    /// Returns whether the real pods have the names and settings of the simulated ones. An overlay counts as a
+    /// guess, and other kustomizations change neither.
     fn is_exact(&self) -> bool {
-        !self.draft.is_guessed
-            && !self.draft.is_kustomized
-            && self.draft.gaps.iter().all(classes::is_harmless)
+        !self.draft.is_guessed && self.draft.gaps.iter().all(classes::is_harmless)
     }
 
     fn has_dns_name(&self, node: NodeId, host: &str, service: &Value) -> bool {
@@ -278,7 +294,16 @@ impl Cluster<'_> {
         } else {
             return Ok(());
         };
-        Err(Failure::of_host(address, why).certain_if(self.is_exact()))
+
+        let (service_namespace, _) = self.kustomized(service);
+        let is_repaired = self.draft.provided.iter().any(|document| {
+            let (space, labels) = self.draft.kustomized(document);
+            !containers(&document.object).is_empty()
+                && selects(service, &labels)
+                && (space.is_empty() || service_namespace.is_empty() || space == service_namespace)
+        });
+        let failure = Failure::of_host(address, why).certain_if(self.is_exact() && !is_repaired);
+        Err(self.unknown_if_kustomized(failure, &classes::UNCERTAIN_ADDRESS))
     }
 
     /// Fails if a NetworkPolicy blocks the server's ingress or the client's egress.
@@ -295,7 +320,6 @@ impl Cluster<'_> {
         let all = &self.draft.provided;
         let source = Peer { namespace: namespace(client), labels: &pod_labels(client) };
         let target = Peer { namespace: namespace(service), labels: &pod.labels };
-        let is_certain = !self.draft.is_kustomized && !has_plugin_policies(all);
 
         let why = match find_block(all, &source, &target, &port, true) {
             None => return Ok(()),
@@ -308,7 +332,18 @@ impl Cluster<'_> {
                 )
             }
         };
-        Err(Failure::of_host(address, &why).certain_if(is_certain))
+
+        // Try again with what kustomizations add.
+        let is_server = |it: &&Document| runs_servers(&it.object) && name(&it.object) == workload.name;
+        let mut server_labels = pod.labels.clone();
+        server_labels.extend(all.iter().filter(is_server).flat_map(|it| self.draft.kustomized(it).1));
+        let (client_namespace, client_labels) = self.kustomized(client);
+        let source = Peer { namespace: client_namespace, labels: &client_labels };
+        let target = Peer { namespace: self.kustomized(service).0, labels: &server_labels };
+        let is_repaired = find_block(&self.draft.moved_policies(), &source, &target, &port, true).is_none();
+
+        let failure = Failure::of_host(address, &why).certain_if(!is_repaired && !has_plugin_policies(all));
+        Err(self.unknown_if_kustomized(failure, &classes::UNCERTAIN_POLICY))
     }
 
     /// Returns a server if it listens on a port of its pod, which is given by name or number.
@@ -392,7 +427,7 @@ impl Platform for Cluster<'_> {
     fn port_link(&self, of: &Application) -> Link {
         match sets_redis_port(self.draft, &self.draft.provided[of.id].object) {
             false => Link::Absent,
-            true if self.draft.is_kustomized => Link::Possible,
+            true if self.draft.has_overlay => Link::Possible,
             true => Link::Present,
         }
     }

@@ -89,7 +89,7 @@ fn scripts_of(manifest: &Manifest, template: &Template, container: &Container) -
 /// Reports an image that can no longer be pulled, unless a kustomization may replace it.
 fn removed_image(draft: &Draft, world: &World, node: NodeId) -> Option<Remark> {
     let (_, container) = container_of(world, node)?;
-    bitnami::removed_tag(&container.image).filter(|_| !draft.is_kustomized)
+    bitnami::removed_tag(&container.image).filter(|_| !draft.is_kustomized())
 }
 
 /// Reports a command that starts the server without the modules of its image.
@@ -139,8 +139,8 @@ fn linked_port(draft: &Draft, world: &World, node: NodeId) -> Option<Remark> {
         return None;
     }
 
-    // A kustomization may rename the Service.
-    let class = if draft.is_kustomized { &classes::UNCERTAIN_START } else { &classes::DOES_NOT_START };
+    // An overlay may rename the Service.
+    let class = if draft.has_overlay { &classes::UNCERTAIN_START } else { &classes::DOES_NOT_START };
     let text = "the Service `redis` sets REDIS_PORT to `tcp://…`, which this image uses as its port, so the server exits. \
                 Set `enableServiceLinks: false`, or use a newer image.";
     Some(Remark::new(class, "image", text))

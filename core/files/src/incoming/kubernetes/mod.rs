@@ -127,6 +127,7 @@ pub(super) fn servers(incoming: &Incoming, problems: &mut Vec<Problem>) -> Vec<S
     let mut offers = Vec::new();
     for mut draft in drafts.into_iter().take(OFFERS_MAX) {
         if let Some(found) = kustomizations(&incoming.found).next() {
+            draft.has_overlay = true;
             draft.guess(
                 &classes::PARTIAL_SETUP,
                 &Site::default(),
@@ -216,8 +217,7 @@ fn offer(mut draft: Draft, incoming: &Incoming) -> Result<Servers, Problem> {
 
     let all_files = source_of(&draft.documents);
     draft.provided = draft.documents.clone();
-    draft.is_kustomized =
-        incoming.found.iter().any(|it| words::file_name(it.file.path()).starts_with("kustomization."));
+    draft.kustomizations = incoming.found.iter().filter_map(kustomization::Additions::of).collect();
     selection::select(&mut draft);
     let from = source_of(&draft.documents);
     let gaps = Vec::from_iter(draft.gaps.iter().map(Gap::to_string)).join(" ");
