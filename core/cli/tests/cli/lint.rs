@@ -893,3 +893,25 @@ fn a_kustomization_does_not_hide_that_the_application_misses_a_failover() {
     assert!(is_fixed("REDIS_HOST: redis"));
     assert!(!is_fixed("REDIS_HOST: redis, REDIS_SENTINELS: 'watch:26379'"));
 }
+
+#[test]
+fn a_service_may_target_the_tls_port_beside_a_plain_one() {
+    let both = stateful_set("--port, '6380', --tls-port, '6379'");
+    let url = "REDIS_URL: 'rediss://redis:6379'";
+    assert_eq!(errors_with(&both, url), "");
+    assert_eq!(errors_with(&both, "REDIS_URL: 'redis://redis:6379'"), "app-tls");
+    check(&[("db.yaml", &both)], "", 2, &["unsimulated-script db.yaml:21"]);
+
+    let to = |target: &str| both.replace("{port: 6379}", &format!("{{port: 6379, targetPort: {target}}}"));
+    assert_eq!(errors_with(&(to("tls") + "        ports: [{name: tls, containerPort: 6379}]\n"), url), "");
+    assert_eq!(errors_with(&to("6381"), url), "dead-service");
+
+    // The Service also selects a second server.
+    let with_second = |arguments: &str| {
+        let second = as_copy(&stateful_set(arguments)).replace("app: copy", "app: redis, role: copy");
+        let (_service, workload) = second.split_once("---").unwrap();
+        errors_with(&format!("{both}---{workload}"), url)
+    };
+    assert!(with_second("--port, '6380', --tls-port, '6381'").contains("dead-service"));
+    assert_eq!(with_second("--port, '6380', --tls-port, '6379'"), "split-service");
+}

@@ -31,7 +31,7 @@ use super::routes::{
 };
 use super::selection::PROXIES;
 use super::service_links::sets_redis_port;
-use super::tls::conf_with_tls;
+use super::tls::{conf_with_tls, false_closed_targets};
 use super::workloads::{command_line, container_of, containers, is_server, runs_servers, template};
 use crate::classes;
 use crate::incoming::lines::{self, is_loopback};
@@ -219,8 +219,12 @@ impl Cluster<'_> {
         let servers = Vec::from_iter(nodes.iter().filter_map(|&node| self.endpoint(node, &target)));
         // A Service that reaches no server may already have a gap of its own. And a port that no server has may
         // belong to a sidecar.
-        let is_reported = !is_headless && world.pod_gaps().any(|it| it.class == Some(&classes::DEAD_SERVICE));
-        if servers.is_empty() && !is_reported && nodes.iter().all(|&node| self.is_only_listener(node)) {
+        let is_reported = || {
+            let false_gaps = false_closed_targets(world);
+            let mut gaps = world.pod_gaps().filter(|it| !false_gaps.contains(&it.text));
+            !is_headless && gaps.any(|it| it.class == Some(&classes::DEAD_SERVICE))
+        };
+        if servers.is_empty() && !is_reported() && nodes.iter().all(|&node| self.is_only_listener(node)) {
             let advice = if is_headless {
                 "A headless Service does not map ports."
             } else {

@@ -30,6 +30,8 @@ mod tls;
 mod trial;
 mod workloads;
 
+pub use tls::false_closed_targets;
+
 use super::found::{Found, Kind};
 use super::input_file::InputFile;
 use super::inventory::Incoming;

@@ -9,6 +9,7 @@ use crate::incoming::lines;
 use std::rc::Rc;
 use vitrine_core::sim::World;
 use vitrine_data::NodeId;
+use vitrine_kubernetes::classes::closed_target_text;
 use vitrine_kubernetes::container::{
     Answer, DockerOptions, Effect, Environment, File, Input, Job, Request, Task,
 };
@@ -23,6 +24,37 @@ pub(super) fn conf_with_tls(world: &World, node: NodeId) -> Option<String> {
     let conf = start_conf(world, node)?;
     let tls_port: u16 = lines::value(&conf, &["tls-port"])?.parse().ok()?;
     (tls_port > 0).then_some(conf)
+}
+
+/// Returns the texts of the `dead-service` gaps that do not apply to the real pods, because the Service targets
+/// their TLS port.
+pub fn false_closed_targets(world: &World) -> Vec<String> {
+    let listens = |place: &(String, u16)| world.node_at_place(place).is_some() || is_tls_port(world, place);
+    let mut texts = Vec::new();
+    for service in world.manifest().into_iter().flat_map(|it| &it.services) {
+        for port in &service.ports {
+            let text = closed_target_text(&service.name, port);
+            if !world.pod_gaps().any(|gap| gap.text == text) {
+                continue;
+            }
+
+            // Without any TLS port, the gap is about a pod that has since changed.
+            let endpoints = world.pod_endpoints(None, &service.name, port.port).unwrap_or_default();
+            if endpoints.iter().any(|it| is_tls_port(world, it)) && endpoints.iter().all(listens) {
+                texts.push(text);
+            }
+        }
+    }
+    texts
+}
+
+/// Returns whether a node in the pod with this IP address has this `tls-port`.
+fn is_tls_port(world: &World, (ip, port): &(String, u16)) -> bool {
+    let nodes = 0..world.deployment().nodes.len() as u32;
+    let in_pod = nodes.filter(|&node| world.node_entry(node).is_some_and(|it| it.ip == *ip));
+    in_pod
+        .filter_map(|node| conf_with_tls(world, node))
+        .any(|conf| lines::value(&conf, &["tls-port"]) == Some(port.to_string()))
 }
 
 /// Returns the configuration with which a node's container starts its server if no peer answers.

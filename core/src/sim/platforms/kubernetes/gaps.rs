@@ -137,6 +137,9 @@ impl Kubernetes<'_> {
 
     /// Records each Redis port of a Service that leads to a port on which a pod does not listen. Workloads
     /// may not notice, because they get their addresses from a Sentinel or the cluster.
+    ///
+    /// This includes a TLS port beside a plain one, which is closed only in the simulation. The gap is logged, so
+    /// stored runs depend on it. The import and the audit leave it out of their reports.
     pub(super) fn note_closed_targets(&mut self) {
         let cluster = self.cluster();
         let mut gaps = Vec::new();
@@ -171,13 +174,7 @@ impl Kubernetes<'_> {
                     if reaches_listener(service_port) || is_for_others(service_port) {
                         continue;
                     }
-                    let name = &service.name;
-                    let port = service_port.port;
-                    let target = &service_port.target;
-                    let gap = format!(
-                        "The Service `{name}` sends port {port} to `{target}`, where a pod that it selects does not listen. Fix its `targetPort`."
-                    );
-                    gaps.push((slot, gap));
+                    gaps.push((slot, classes::closed_target_text(&service.name, service_port)));
                 }
             }
         }
