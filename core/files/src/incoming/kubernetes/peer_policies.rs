@@ -63,9 +63,10 @@ pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap
 
 /// Returns the connections that replicas need, now or after a failover.
 fn replication_links(world: &World, servers: &[Server]) -> Vec<Link> {
-    // A large cluster is only planned, so its replicas follow no master in the trial.
-    let master_of = |node: NodeId| match &servers[node as usize].role {
-        Role::ClusterReplicaOf(master) => world.node_index(master).unwrap_or(node),
+    // A large cluster is only planned, so its replicas follow no master in the trial. A pod that a Job has
+    // added during the trial is not among `servers`.
+    let master_of = |node: NodeId| match servers.get(node as usize).map(|server| &server.role) {
+        Some(Role::ClusterReplicaOf(master)) => world.node_index(master).unwrap_or(node),
         _ => world.master_followed_by(node).unwrap_or(node),
     };
 
