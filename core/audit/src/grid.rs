@@ -301,7 +301,6 @@ impl Grid {
     pub fn pod_gaps(&self) -> Vec<Gap> {
         let reached =
             self.plan.script_gaps.iter().chain(self.runs.values().flatten().flat_map(|run| &run.gaps));
-        let reached = reached.filter(|gap| !self.plan.false_gaps.contains(&gap.text));
         let by_text: OrdMap<String, &Gap> =
             reached.map(|gap| (self.plan.secrets.hide(&gap.text), gap)).collect();
         let reached = by_text.into_iter().map(|(text, gap)| Gap { text, ..gap.clone() });

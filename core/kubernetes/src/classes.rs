@@ -3,7 +3,6 @@
 //! A *gap* is a problem in the input, or a part of it that the simulation may not reproduce. Its class has an
 //! ID and an impact: the real deployment is broken, the effect is unknown, or the gap is harmless.
 
-use crate::manifest::ServicePort;
 use vitrine_node::gap::{GapClass, GapImpact};
 
 /// A container or its server does not start.
@@ -36,10 +35,3 @@ pub const UNSIMULATED_SCRIPT: GapClass = GapClass { id: "unsimulated-script", im
 pub const ASSUMED_SECRET: GapClass = GapClass { id: "assumed-secret", impact: GapImpact::Harmless };
 /// A setting is ignored, and cannot change the verdict.
 pub const IRRELEVANT_SETTING: GapClass = GapClass { id: "irrelevant-setting", impact: GapImpact::Harmless };
-
-/// Returns the text of the [`DEAD_SERVICE`] gap for a port of a Service whose target is closed.
-pub fn closed_target_text(service: &str, ServicePort { port, target, .. }: &ServicePort) -> String {
-    format!(
-        "The Service `{service}` sends port {port} to `{target}`, where a pod that it selects does not listen. Fix its `targetPort`."
-    )
-}

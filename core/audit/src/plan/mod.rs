@@ -68,8 +68,6 @@ pub struct Plan {
     pub manifest_gaps: Vec<Gap>,
     /// What the pods did in the baseline that is not simulated.
     pub script_gaps: Vec<Gap>,
-    /// The texts of gaps that do not apply to the real pods.
-    pub false_gaps: Vec<String>,
     /// The user accepts all unknowns, as with `--allow-missing`.
     pub accepts_gaps: bool,
     /// The IDs that the user accepts, each with a reason.
@@ -355,7 +353,6 @@ impl Plan {
         // Record what is unknown or not simulated, and which of that the user accepts.
         plan.manifest_gaps = world.manifest().map(|it| it.gaps.clone()).unwrap_or_default();
         plan.script_gaps = crate::pods::runtime_gaps(world);
-        plan.false_gaps = vitrine_files::incoming::false_closed_targets(world);
         plan.guessed_folders = (0..layout.shards.len())
             .filter(|&at| has_guessed_folder(world, layout.shards[at].master))
             .collect();

@@ -780,6 +780,7 @@ fn the_port_of_a_pod_decides_whether_it_needs_tls() {
     assert_eq!(errors_with(&both, "REDIS_URL: 'redis://redis:6380'"), "app-tls");
     assert_eq!(errors_with(&both, "REDIS_URL: 'rediss://redis:6379'"), "app-tls");
     assert_eq!(errors_with(&both, "REDIS_URL: 'redis://redis:6379'"), "");
+    assert_eq!(errors_with(&both, "REDIS_URL: 'rediss://redis:6381'"), "app-address");
     assert_eq!(errors_with(&both, "REDIS_URL: 'redis://redis:6380', REDIS_TLS: 'true'"), "");
 
     let only_tls = headless("--port, '0', --tls-port, '6380'");
@@ -875,8 +876,8 @@ fn a_kustomization_excuses_an_address_only_if_it_repairs_it() {
     with(&for_team, "commonLabels: {team: a}", 0, "doubtful-address app.yaml:4");
 }
 
-#[test]
-fn a_kustomization_does_not_hide_that_the_application_misses_a_failover() {
+/// Returns the manifests of a master, its replica and a Sentinel `watch`, which monitors the master as `m`.
+fn servers_with_sentinel() -> String {
     let script = "printf \"sentinel resolve-hostnames yes\\nsentinel monitor m redis 6379 1\\n\
         sentinel down-after-milliseconds m 1000\\n\" > /data/s.conf; exec redis-sentinel /data/s.conf";
     let sentinel = as_copy(&stateful_set(""))
@@ -884,7 +885,40 @@ fn a_kustomization_does_not_hide_that_the_application_misses_a_failover() {
         .replace("port: 6379", "port: 26379")
         .replace("--appendonly, 'yes', ", &format!("sh, -c, '{script}'"));
     let replica = as_copy(&stateful_set("--replicaof, redis, '6379'"));
-    let servers = [stateful_set(""), replica, sentinel].join("---\n");
+    [stateful_set(""), replica, sentinel].join("---\n")
+}
+
+#[test]
+fn a_pod_must_name_the_master_that_its_sentinels_monitor() {
+    let errors = |name: &str| {
+        let variables = format!("REDIS_SENTINELS: 'watch:26379', REDIS_SENTINEL_MASTER: {name}");
+        errors_with(&servers_with_sentinel(), &variables)
+    };
+    assert!(errors("other").contains("app-address"));
+    assert!(!errors("m").contains("app-address"));
+}
+
+#[test]
+fn a_sentinel_keeps_its_tls_port_after_it_rewrites_its_file() {
+    let write = r#"printf "sentinel"#;
+    let servers = servers_with_sentinel()
+        .replace(write, r#"test -f /data/s.conf || printf "port 0\ntls-port 26379\nsentinel"#);
+    assert!(errors_with(&servers, "REDIS_URL: 'redis://watch:26379'").contains("app-tls"));
+    assert!(!errors_with(&servers, "REDIS_URL: 'rediss://watch:26379'").contains("app-tls"));
+}
+
+#[test]
+fn a_pod_that_a_job_adds_is_checked_against_policies() {
+    let job = "apiVersion: batch/v1\nkind: Job\nmetadata: {name: grow, namespace: shop}\n\
+        spec: {template: {spec: {restartPolicy: Never, containers: [{name: grow, image: bitnami/kubectl, \
+        command: [sh, -c, 'kubectl scale statefulset copy --replicas=2; redis-cli -h redis ping']}]}}}\n";
+    let manifests = [&servers_with_sentinel(), job, &ingress_policy("{port: 9121}")].join("---\n");
+    assert!(errors_with(&manifests, "").contains("unreachable-peer"));
+}
+
+#[test]
+fn a_kustomization_does_not_hide_that_the_application_misses_a_failover() {
+    let servers = servers_with_sentinel();
     let is_fixed = |variables: &str| {
         let kustomization = ("kustomization.yaml", "resources: [db.yaml, app.yaml]\n");
         let files = [("db.yaml", &*servers), ("app.yaml", &pod(variables)), kustomization];

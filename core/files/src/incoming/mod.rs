@@ -86,7 +86,6 @@ pub use found::{Found, Kind, Product};
 pub use input_file::{InputFile, ReadAt};
 pub use inventory::Incoming;
 pub use keys::KeySet;
-pub use kubernetes::false_closed_targets;
 pub(crate) use nodes_conf::owned_slots;
 pub use note::{ArchiveProblem, Note, Problem};
 pub use offer::{Offer, PageFile, SAVED_CLUSTER_LEN_MAX};

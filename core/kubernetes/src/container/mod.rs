@@ -294,6 +294,17 @@ pub struct Server {
     pub folder: String,
     /// Whether the container's SIGTERM reaches the server. A parent shell needs `exec` or a trap for that.
     pub gets_signals: bool,
+    /// Its `tls-port`, which is missing from `conf` because TLS is not simulated in pods.
+    pub tls: Option<TlsPort>,
+}
+
+/// The port on which a real server would accept TLS connections.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct TlsPort {
+    /// The value of `tls-port`.
+    pub port: u16,
+    /// Whether the server has `port 0`. The simulated one then listens on this port, without TLS.
+    pub is_only_port: bool,
 }
 
 /// The answer to a [`Request`].

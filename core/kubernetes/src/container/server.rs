@@ -6,7 +6,7 @@
 
 use super::process::{Process, Work};
 use super::programs::{SERVERS, is_among};
-use super::{Effect, Fatal, Request, Server};
+use super::{Effect, Fatal, Request, Server, TlsPort};
 use crate::classes::DOES_NOT_START;
 use crate::image::{Family, Launcher};
 use crate::path::{file_name, join, parent};
@@ -147,6 +147,9 @@ impl Process {
         if is_sentinel && self.image().is_before((6, 2)) {
             conf.text += "sentinel resolve-hostnames yes\n";
         }
+
+        let tls_port = conf.tls_port.as_ref().and_then(|port| port.parse().ok());
+        let tls = tls_port.map(|port| TlsPort { port, is_only_port: conf.has_no_port });
         if let Some(port) = conf.tls_port.take() {
             self.gap("TLS is not simulated. The server runs without it.");
             if conf.has_no_port {
@@ -178,6 +181,7 @@ impl Process {
                 data_dir: conf.dir,
                 folder,
                 gets_signals,
+                tls,
             },
             conf.is_daemon,
         ))

@@ -23,7 +23,7 @@ use super::super::application::{
 use super::documents::Document;
 use super::draft::Draft;
 use super::environment::{Environment, is_placeholder};
-use super::fidelity::is_faithful;
+use super::fidelity::{conf_with_tls, is_faithful, is_faithful_sentinel};
 use super::permissions::{run_as_user, server_user};
 use super::routes::{
     Block, Peer, TargetPort, find_block, has_plugin_policies, is_tcp, may_be_in, may_share_namespace,
@@ -31,7 +31,6 @@ use super::routes::{
 };
 use super::selection::PROXIES;
 use super::service_links::sets_redis_port;
-use super::tls::{conf_with_tls, false_closed_targets};
 use super::workloads::{command_line, container_of, containers, is_server, runs_servers, template};
 use crate::classes;
 use crate::incoming::lines::{self, is_loopback};
@@ -219,12 +218,8 @@ impl Cluster<'_> {
         let servers = Vec::from_iter(nodes.iter().filter_map(|&node| self.endpoint(node, &target)));
         // A Service that reaches no server may already have a gap of its own. And a port that no server has may
         // belong to a sidecar.
-        let is_reported = || {
-            let false_gaps = false_closed_targets(world);
-            let mut gaps = world.pod_gaps().filter(|it| !false_gaps.contains(&it.text));
-            !is_headless && gaps.any(|it| it.class == Some(&classes::DEAD_SERVICE))
-        };
-        if servers.is_empty() && !is_reported() && nodes.iter().all(|&node| self.is_only_listener(node)) {
+        let is_reported = !is_headless && world.pod_gaps().any(|it| it.class == Some(&classes::DEAD_SERVICE));
+        if servers.is_empty() && !is_reported && nodes.iter().all(|&node| self.is_only_listener(node)) {
             let advice = if is_headless {
                 "A headless Service does not map ports."
             } else {
@@ -268,9 +263,7 @@ impl Cluster<'_> {
         let is_alone = self.world.workload_of(node).is_some_and(|(workload, own)| {
             workload.template.containers.iter().all(|it| it.name == own || it.image.contains("exporter"))
         });
-        let is_tls_only = |conf: String| lines::value(&conf, &["port"]).as_deref() == Some("0");
-        let has_known_ports =
-            is_faithful(self.world, node) || conf_with_tls(self.world, node).is_some_and(is_tls_only);
+        let has_known_ports = is_faithful(self.world, node) || self.world.tls_port_of(node).is_some();
         is_alone && has_known_ports && self.world.spec(node).program.holds_data()
     }
 
@@ -495,7 +488,7 @@ impl Platform for Cluster<'_> {
 
         let is_selected = |node: NodeId| world.pod_of(node).is_some_and(|pod| selects(service, &pod.labels));
         let conf = |node: NodeId| {
-            (self.is_exact() && is_faithful(world, node)).then(|| world.spec(node).conf.to_string())
+            (self.is_exact() && is_faithful_sentinel(world, node)).then(|| world.spec(node).conf.to_string())
         };
         world.sentinels().filter(|&node| is_selected(node)).map(conf).collect()
     }

@@ -18,3 +18,16 @@ pub(super) fn may_change_servers(gap: &Gap) -> bool {
 pub(super) fn is_faithful(world: &World, node: NodeId) -> bool {
     world.node_at(node).is_some() && !world.pod_gaps().any(may_change_servers)
 }
+
+/// Returns whether a node runs a Sentinel with the real one's settings.
+pub(super) fn is_faithful_sentinel(world: &World, node: NodeId) -> bool {
+    world.sentinel_node(node).is_some() && !world.pod_gaps().any(may_change_servers)
+}
+
+/// Returns a server's configuration with its real ports, if it has a `tls-port`. A simulated pod starts its
+/// server without TLS, and moves a TLS-only server to a plain port.
+pub(super) fn conf_with_tls(world: &World, node: NodeId) -> Option<String> {
+    let tls = world.tls_port_of(node)?;
+    let plain_port = if tls.is_only_port { "port 0\n" } else { "" };
+    Some(format!("{}\ntls-port {}\n{plain_port}", world.spec(node).conf, tls.port))
+}

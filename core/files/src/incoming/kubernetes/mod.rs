@@ -26,11 +26,8 @@ mod server_files;
 mod service_links;
 #[cfg(test)]
 mod tests;
-mod tls;
 mod trial;
 mod workloads;
-
-pub use tls::false_closed_targets;
 
 use super::found::{Found, Kind};
 use super::input_file::InputFile;

@@ -13,7 +13,7 @@ use super::super::version::{Chosen, mark_line};
 use super::draft::Draft;
 use super::server_files::fatal_gaps;
 use super::workloads::container_of;
-use super::{applications, mistakes, peer_policies, tls};
+use super::{applications, mistakes, peer_policies};
 use crate::classes;
 use crate::login::logins_of;
 use crate::pod_start;
@@ -291,9 +291,7 @@ pub(super) fn run(mut draft: Draft) -> Result<Servers, String> {
     note_versions(&mut servers, &world);
 
     let fatal = fatal_gaps(&draft, &world);
-    let false_gaps = tls::false_closed_targets(&world);
-    let real_gaps = world.pod_gaps().filter(|gap| !false_gaps.contains(&gap.text));
-    let own: Gaps = real_gaps.map(|gap| with_source_line(gap, &fatal, &draft, &world)).collect();
+    let own: Gaps = world.pod_gaps().map(|gap| with_source_line(gap, &fatal, &draft, &world)).collect();
     draft.gaps.extend(own.open);
     let problems = match has_finished {
         true if is_only_planned => Vec::new(),

@@ -19,7 +19,8 @@ fn a_server_gets_its_whole_configuration() {
             user_id: 0,
             data_dir: "/data".into(),
             folder: "/data".into(),
-            gets_signals: true
+            gets_signals: true,
+            tls: None,
         }
     );
     assert_eq!((bench.gaps.len(), bench.assumptions.len()), (0, 1));

@@ -5,8 +5,9 @@ use super::pod::Run;
 use super::services::service_address;
 use super::tasks::Place;
 use crate::sim::model::gaps::Gap;
+use crate::sim::model::ids::NodeId;
 use crate::sim::processes::hosts::Hosts;
-use vitrine_kubernetes::container::Environment;
+use vitrine_kubernetes::container::{Environment, TlsPort};
 
 impl Pods {
     pub(crate) fn place_named(&self, pod: &str, container: &str) -> Option<Place> {
@@ -17,6 +18,10 @@ impl Pods {
 
     pub fn container_environment(&self, pod: &str, container: &str) -> Option<&Environment> {
         Some(&self.cluster().run(self.place_named(pod, container)?)?.environment)
+    }
+
+    pub fn tls_port_of(&self, node: NodeId) -> Option<TlsPort> {
+        self.cluster.as_ref()?.tls_ports.get(&node).copied()
     }
 
     pub fn pod_log(&self, hosts: &Hosts, pod: &str, container: &str, previous: bool) -> Vec<(u64, String)> {

@@ -8,6 +8,7 @@ use super::server::values_of;
 use super::tasks::{Place, Purpose};
 use super::{Kubernetes, remember};
 use crate::config::Config;
+use crate::cost::Fix;
 use crate::sim::model::deployment::is_loopback;
 use crate::sim::model::gaps::{GapClass, GapKind};
 use crate::sim::model::ids::NodeId;
@@ -137,9 +138,6 @@ impl Kubernetes<'_> {
 
     /// Records each Redis port of a Service that leads to a port on which a pod does not listen. Workloads
     /// may not notice, because they get their addresses from a Sentinel or the cluster.
-    ///
-    /// This includes a TLS port beside a plain one, which is closed only in the simulation. The gap is logged, so
-    /// stored runs depend on it. The import and the audit leave it out of their reports.
     pub(super) fn note_closed_targets(&mut self) {
         let cluster = self.cluster();
         let mut gaps = Vec::new();
@@ -149,7 +147,13 @@ impl Kubernetes<'_> {
                 continue;
             }
 
-            let listens = |port: u16| processes().any(|it| it.port == port);
+            // A TLS port beside a plain one is closed only in the simulation.
+            let has_tls_port = |port: u16| {
+                let mut nodes = cluster.slots[slot].nodes.iter();
+                self.hosts().deployment.cost_model.has(Fix::ServiceForTlsPort)
+                    && nodes.any(|it| cluster.tls_ports.get(&it.1).is_some_and(|tls| tls.port == port))
+            };
+            let listens = |port: u16| processes().any(|it| it.port == port) || has_tls_port(port);
             for service in
                 cluster.manifest.services.iter().filter(|it| !it.is_headless && it.selects(&pod.labels))
             {
@@ -174,7 +178,13 @@ impl Kubernetes<'_> {
                     if reaches_listener(service_port) || is_for_others(service_port) {
                         continue;
                     }
-                    gaps.push((slot, classes::closed_target_text(&service.name, service_port)));
+                    let name = &service.name;
+                    let port = service_port.port;
+                    let target = &service_port.target;
+                    let gap = format!(
+                        "The Service `{name}` sends port {port} to `{target}`, where a pod that it selects does not listen. Fix its `targetPort`."
+                    );
+                    gaps.push((slot, gap));
                 }
             }
         }

@@ -49,6 +49,7 @@ use pod::Pod;
 use std::rc::Rc;
 use tasks::Task;
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_kubernetes::container::TlsPort;
 use vitrine_kubernetes::manifest::Template;
 
 /// The exit status of a kubectl command that is not simulated.
@@ -116,6 +117,9 @@ pub(crate) struct Cluster {
     ended: Vec<(NodeId, Life)>,
     /// The nodes that were started manually or regained power since the timer last fired.
     started: Vec<NodeId>,
+    /// The `tls-port` of each node that has started with one. A later start may lack it, because the simulated
+    /// server has rewritten its file without TLS.
+    tls_ports: OrdMap<NodeId, TlsPort>,
     events: Chunks<(PodEvent, Observation)>,
     gaps: Rc<Vec<Gap>>,
     assumptions: Rc<Vec<String>>,

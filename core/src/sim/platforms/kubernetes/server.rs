@@ -125,6 +125,10 @@ impl Kubernetes<'_> {
             return self.program_exited(id, 1);
         };
 
+        if let Some(tls) = server.tls {
+            self.cluster_mut().tls_ports.insert(node, tls);
+        }
+
         let Some(container) = self.pod(place.0).map(|pod| pod.container(place.1)) else { return };
         let version = Image::of(&container.image).version();
         let limit_bytes = container.memory_limit_bytes;

@@ -187,6 +187,7 @@ impl Kubernetes<'_> {
             addresses: 0,
             freed: Vec::new(),
             doomed_claims: Default::default(),
+            tls_ports: Default::default(),
             deleted_claims: Default::default(),
             ended: Vec::new(),
             started: Vec::new(),

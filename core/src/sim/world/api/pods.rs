@@ -43,6 +43,12 @@ impl World {
         self.pods.container_environment(pod, container)
     }
 
+    /// The port on which the real server of a pod would accept TLS connections.
+    #[doc(hidden)]
+    pub fn tls_port_of(&self, node: u32) -> Option<vitrine_kubernetes::container::TlsPort> {
+        self.pods.tls_port_of(NodeId(node))
+    }
+
     /// What `kubectl logs` shows of a container's last run, or of the one before: each line with its virtual time.
     pub fn pod_log(&self, pod: &str, container: &str, previous: bool) -> Vec<(u64, String)> {
         self.pods.pod_log(&self.hosts, pod, container, previous)
