@@ -127,6 +127,15 @@ impl Answer {
     }
 }
 
+/// What the terminal's own state needs to know of a reply.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ReplyKind {
+    Error,
+    /// EXEC replies with nil if a watched key has changed.
+    Nil,
+    Other,
+}
+
 /// The command that the terminal is executing.
 #[derive(Clone, Debug)]
 struct RunningCommand {
@@ -596,7 +605,7 @@ impl Terminal {
         // Replies to the restored session's commands and to ASKING precede the command's own.
         if let Some(args) = self.session.as_mut().and_then(Session::answered) {
             return match error {
-                None => self.after_reply(&args, true, false),
+                None => self.after_reply(&args, ReplyKind::Other),
                 Some(error) => self.print(now, TermKind::Info, session::refusal(&args, &error)),
             };
         }
@@ -634,11 +643,13 @@ impl Terminal {
         let args = current.args.clone();
         let elapsed = now - current.started_us;
         let repeats = current.repeat > 1;
-        let ok = error.is_none();
-        let nil = matches!(reply, Value::Null);
-        let kind = if ok { TermKind::Reply } else { TermKind::Error };
-        self.print_reply(now, kind, reply, prints_raw(&args));
-        self.after_reply(&args, ok, nil);
+        let (line_kind, reply_kind) = match reply {
+            _ if error.is_some() => (TermKind::Error, ReplyKind::Error),
+            Value::Null => (TermKind::Reply, ReplyKind::Nil),
+            _ => (TermKind::Reply, ReplyKind::Other),
+        };
+        self.print_reply(now, line_kind, reply, prints_raw(&args));
+        self.after_reply(&args, reply_kind);
 
         if repeats {
             if let Some(current) = &mut self.current {
@@ -654,7 +665,8 @@ impl Terminal {
     }
 
     /// Tracks the selected database and the transaction state after a reply (`cliSendCommand`).
-    fn after_reply(&mut self, args: &[Vec<u8>], ok: bool, nil: bool) {
+    fn after_reply(&mut self, args: &[Vec<u8>], reply: ReplyKind) {
+        let ok = reply != ReplyKind::Error;
         match (args[0].to_ascii_lowercase().as_slice(), args.len()) {
             (b"select", 2) if ok => {
                 self.db = std::str::from_utf8(&args[1]).ok().and_then(|n| n.parse().ok()).unwrap_or(0);
@@ -666,7 +678,7 @@ impl Terminal {
             // EXECABORT ends the transaction as well.
             (b"exec", 1) if self.in_multi => {
                 self.in_multi = false;
-                if !ok || nil {
+                if matches!(reply, ReplyKind::Error | ReplyKind::Nil) {
                     self.db = self.db_before;
                 }
             }

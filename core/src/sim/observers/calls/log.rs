@@ -54,8 +54,8 @@ pub(super) struct Log {
     pub tally: Tally,
     /// The number of calls that were not tracked.
     pub skipped: u64,
-    /// Its writes in execution order, each with the call's number and whether it was acknowledged.
-    pub writes: Chunks<(WriteRef, u64, bool)>,
+    /// Its writes, in execution order.
+    pub writes: Chunks<CallWrite>,
     /// The calls that were executed more than once, or that repeat a failed call.
     pub repeated: Chunks<u64>,
     /// The possible retries among the calls before `calls`.
@@ -65,6 +65,14 @@ pub(super) struct Log {
     failed: OrdMap<(u32, u64), u64>,
     /// The node that answered last, by (slot, whether the command writes).
     served_by: OrdMap<(Option<u16>, bool), NodeId>,
+}
+
+/// A write that a node has executed for a call.
+#[derive(Clone, Copy)]
+pub(super) struct CallWrite {
+    pub write: WriteRef,
+    pub call_number: u64,
+    pub is_acknowledged: bool,
 }
 
 /// How completely a client's reads could be checked for staleness.
@@ -303,19 +311,17 @@ impl Log {
             self.served_by.insert(kind, node);
         }
 
-        if let Some((_, _, is_acknowledged)) =
-            confirmed.and_then(|write| self.writes.get_mut(self.index_of_write(write)?))
-        {
-            *is_acknowledged = true;
+        if let Some(entry) = confirmed.and_then(|write| self.writes.get_mut(self.index_of_write(write)?)) {
+            entry.is_acknowledged = true;
         }
     }
 
     /// Returns a write's index in [`Log::writes`].
     pub fn index_of_write(&self, write: WriteRef) -> Option<usize> {
-        let first = self.writes.partition_point(|(other, ..)| other.at_us < write.at_us);
+        let first = self.writes.partition_point(|entry| entry.write.at_us < write.at_us);
         let mut same_instant =
-            self.writes.iter_from(first).take_while(|(other, ..)| other.at_us == write.at_us);
-        same_instant.position(|(other, ..)| *other == write).map(|index| first + index)
+            self.writes.iter_from(first).take_while(|entry| entry.write.at_us == write.at_us);
+        same_instant.position(|entry| entry.write == write).map(|index| first + index)
     }
 
     fn note_repeated(&mut self, number: u64) {
@@ -346,7 +352,7 @@ impl Log {
         while self.writes.len() >= if self.skipped > 0 { SAMPLED_WRITES_MAX } else { WRITES_MAX } {
             self.writes.drop_first();
         }
-        self.writes.push((write, number, false));
+        self.writes.push(CallWrite { write, call_number: number, is_acknowledged: false });
     }
 
     /// Estimates the bytes of memory not shared with `other`.
@@ -355,7 +361,7 @@ impl Log {
         let other = other.unwrap_or(&empty);
         let older = if Rc::ptr_eq(&self.older, &other.older) { 0 } else { self.older.len() };
         (self.calls.unshared(&other.calls).count() + older) * (size_of::<Call>() + CALL_HEAP_LEN)
-            + self.writes.unshared(&other.writes).count() * size_of::<(WriteRef, u64, bool)>()
+            + self.writes.unshared(&other.writes).count() * size_of::<CallWrite>()
             + (self.open.len() + self.served_by.len() + self.failed.len()) * 32
     }
 }

@@ -6,8 +6,7 @@
 
 use super::call::{Call, Stale};
 use super::log::{Log, Reads};
-use super::wire::Wire;
-use crate::host::NetError;
+use super::wire::{Closing, Wire};
 use crate::sim::clients::client::{Clients, Kind};
 use crate::sim::model::ids::NodeId;
 use crate::sim::observers::ledger::{Cause, Risk, Status, Verdicts, WriteRef};
@@ -121,11 +120,11 @@ impl Watch {
         // Only the writes within the time range of a loss need a verdict.
         let mut lost = OrdSet::new();
         for (first_us, last_us) in verdicts.times_of_losses() {
-            let first = log.writes.partition_point(|(write, ..)| write.at_us < first_us);
-            let writes = log.writes.iter_from(first).take_while(|(write, ..)| write.at_us <= last_us);
+            let first = log.writes.partition_point(|entry| entry.write.at_us < first_us);
+            let writes = log.writes.iter_from(first).take_while(|entry| entry.write.at_us <= last_us);
             let lost_writes =
-                writes.filter(|(write, _, confirmed)| *confirmed && verdicts.status(*write) == Status::Lost);
-            lost.extend(lost_writes.map(|(_, number, _)| *number));
+                writes.filter(|entry| entry.is_acknowledged && verdicts.status(entry.write) == Status::Lost);
+            lost.extend(lost_writes.map(|entry| entry.call_number));
         }
 
         // A call took effect twice if it and the failed calls that it repeats have several surviving writes.
@@ -190,11 +189,10 @@ impl<'a> Report<'a> {
         self.log.writes.get(0).is_some()
     }
 
-    /// Returns the node of a call's last connection, and when and why that connection closed, if it did.
-    pub(crate) fn closing(&self, call: &Call) -> Option<(NodeId, u64, Option<NetError>)> {
-        let last = call.attempts.last()?;
-        let &(_, at_us, error) = self.wire.closings.iter().find(|(conn, ..)| *conn == last.place.0)?;
-        Some((last.node?, at_us, error))
+    /// Returns how the connection of a call's last attempt closed, if it did.
+    pub(crate) fn closing(&self, call: &Call) -> Option<Closing> {
+        let (conn, _) = call.attempts.last()?.place;
+        self.wire.closings.iter().find(|closing| closing.conn == conn).copied()
     }
 
     /// The counts.
@@ -217,7 +215,7 @@ impl<'a> Report<'a> {
         }
         let is_followed = |write: &WriteRef| {
             let entry = self.log.index_of_write(*write).and_then(|at| self.log.writes.get(at));
-            entry.is_some_and(|(_, number, _)| self.lost.contains(number))
+            entry.is_some_and(|entry| self.lost.contains(&entry.call_number))
         };
         let all = self.verdicts.lost_of(self.client).filter(|write| write.at_us >= self.log.started_us);
         all.filter(|write| !is_followed(write)).map(|write| write.at_us).collect()
@@ -271,7 +269,7 @@ impl<'a> Report<'a> {
             written_on: name(missed.writer)?,
             writes: missed.count,
             age_us: last.began_us.saturating_sub(missed.oldest_us),
-            call: entry.map(|(_, number, _)| *number),
+            call: entry.map(|entry| entry.call_number),
             is_lost: self.verdicts.status(missed.newest) == Status::Lost,
         })
     }

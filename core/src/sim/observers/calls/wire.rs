@@ -50,6 +50,24 @@ pub(super) struct Dial {
     pub outcome: Outcome,
 }
 
+/// The end of an established connection.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Closing {
+    pub conn: ConnRef,
+    pub at_us: u64,
+    /// `None` if the client closed it.
+    pub error: Option<NetError>,
+}
+
+/// A call that is on no connection, and may still be sent. It sorts by its fields, so calls that match the
+/// same command are adjacent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct IdleCall {
+    likeness: u64,
+    reason: IdleReason,
+    number: u64,
+}
+
 /// Why an idle call may still be sent, from the most likely reason to the least.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum IdleReason {
@@ -105,15 +123,14 @@ struct Socket {
 #[derive(Clone, Default)]
 pub(super) struct Wire {
     sockets: OrdMap<ConnRef, Socket>,
-    /// The idle calls, as (likeness, claim, call number). Calls that match the same command are adjacent.
-    idle: OrdSet<(u64, IdleReason, u64)>,
+    idle: OrdSet<IdleCall>,
     /// The numbers of the announced calls by likeness, in the order of announcement. They are matched
     /// first.
     announced: OrdMap<u64, VecDeque<u64>>,
     /// Finished connection attempts, in order of completion.
     dials: Chunks<Dial>,
-    /// The last connections of a test that were established and then closed, each with the time and the error.
-    pub closings: VecDeque<(ConnRef, u64, Option<NetError>)>,
+    /// The last connections of a test that were established and then closed, newest first.
+    pub closings: VecDeque<Closing>,
 }
 
 impl Wire {
@@ -141,7 +158,7 @@ impl Wire {
     pub fn expect(&mut self, log: &Log, number: u64) {
         let Some(call) = log.get(number) else { return };
         let last = call.attempts.last().map(|last| &last.outcome);
-        let claim = match (&call.end, last) {
+        let reason = match (&call.end, last) {
             (_, Some(Outcome::Pending)) => return,
             (None, Some(Outcome::Answered(_))) => IdleReason::Answered,
             (None, _) => IdleReason::Waits,
@@ -151,9 +168,9 @@ impl Wire {
         };
 
         if self.idle.len() >= 3 * CALLS_MAX {
-            self.idle.retain(|&(.., number)| log.get(number).is_some());
+            self.idle.retain(|idle| log.get(idle.number).is_some());
         }
-        self.idle.insert((call.command.likeness, claim, number));
+        self.idle.insert(IdleCall { likeness: call.command.likeness, reason, number });
     }
 
     /// Records that the library has announced a call as the next to be sent.
@@ -161,7 +178,7 @@ impl Wire {
         let Some(likeness) = log.get(number).map(|call| call.command.likeness) else { return };
         if [IdleReason::Waits, IdleReason::Answered]
             .into_iter()
-            .any(|claim| self.idle.remove(&(likeness, claim, number)))
+            .any(|reason| self.idle.remove(&IdleCall { likeness, reason, number }))
         {
             let announced = self.announced.entry(likeness).or_default();
             if announced.len() < CALLS_MAX {
@@ -178,8 +195,8 @@ impl Wire {
                 self.announced.remove(&call.command.likeness);
             }
         }
-        for claim in [IdleReason::Waits, IdleReason::Answered] {
-            self.idle.remove(&(call.command.likeness, claim, number));
+        for reason in [IdleReason::Waits, IdleReason::Answered] {
+            self.idle.remove(&IdleCall { likeness: call.command.likeness, reason, number });
         }
         // A failed call may still be sent. That matters only for a client whose connections are seen here.
         if !self.sockets.is_empty() || !self.dials.is_empty() {
@@ -195,12 +212,15 @@ impl Wire {
             self.announced.insert(likeness, announced.split_off(count));
         }
 
-        // Idle calls make up the rest, the likeliest claim first. Among failed calls the newest are chosen,
+        // Idle calls make up the rest, the likeliest reason first. Among failed calls the newest are chosen,
         // and otherwise the oldest.
-        let with_claim = |claim| self.idle.range((likeness, claim, 0)..=(likeness, claim, u64::MAX));
-        let idle = with_claim(IdleReason::Waits)
-            .chain(with_claim(IdleReason::Failed).rev())
-            .chain(with_claim(IdleReason::Answered));
+        let with_reason = |reason| {
+            let first = IdleCall { likeness, reason, number: 0 };
+            self.idle.range(first..=IdleCall { number: u64::MAX, ..first })
+        };
+        let idle = with_reason(IdleReason::Waits)
+            .chain(with_reason(IdleReason::Failed).rev())
+            .chain(with_reason(IdleReason::Answered));
         let idle: Vec<_> = idle.take(count - announced.len()).copied().collect();
         for entry in &idle {
             self.idle.remove(entry);
@@ -208,7 +228,7 @@ impl Wire {
 
         // Order the chosen calls by age. Then refill the positions of the announced ones in the order of
         // their announcement.
-        let idle = idle.into_iter().map(|(.., number)| (number, false));
+        let idle = idle.into_iter().map(|call| (call.number, false));
         let mut chosen: Vec<(u64, bool)> =
             idle.chain(announced.iter().map(|&number| (number, true))).collect();
         chosen.order();
@@ -334,7 +354,7 @@ impl Wire {
         let outcome = Outcome::of_close(error);
         if recorder.is_external && socket.dial.up_us.is_some() {
             self.closings.truncate(CLOSINGS_MAX - 1);
-            self.closings.push_front((conn, recorder.now_us, error));
+            self.closings.push_front(Closing { conn, at_us: recorder.now_us, error });
         }
         if socket.dial.up_us.is_none() || socket.requests > 0 {
             self.end_dial(&mut socket.dial, outcome.clone(), recorder.now_us);

@@ -133,14 +133,14 @@ impl Listener {
         };
         let report = calls_of(testbed)?;
         let call = report.calls().rfind(is_own)?;
-        let (node, at_us, error) = report.closing(call)?;
-        let how = match error {
+        let closing = report.closing(call)?;
+        let how = match closing.error {
             None => "by the client",
             Some(NetError::Eof) => "by the server",
             Some(error) => error.strerror(),
         };
-        let server = testbed.world.hosts.name_of(node);
-        let at = show_time(at_us.saturating_sub(start_us) / 1000 * 1000);
+        let server = testbed.world.hosts.name_of(call.last_node()?);
+        let at = show_time(closing.at_us.saturating_sub(start_us) / 1000 * 1000);
         Some(format!(" The connection of {} to {server} was closed at {at} ({how}).", show_call(call)))
     }
 }
