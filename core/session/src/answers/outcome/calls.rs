@@ -11,6 +11,7 @@ use crate::memory::activity::Activity;
 use crate::memory::symptoms::TypedLine;
 use vitrine_core::sim::calls::{Call, Ending, Outcome, Report, Step};
 use vitrine_core::sim::model::FaultKind;
+use vitrine_core::sim::terminal::ShortReply;
 use vitrine_core::sim::world::World;
 use vitrine_data::SECOND_US;
 use vitrine_protocol::shared::words::{amount, duration, shortened, thousands};
@@ -108,7 +109,7 @@ pub fn typed_command(evidence: &Evidence<'_>) -> Option<Finding> {
             };
             Some(Finding::new(format!("{node} refused {command}: {code}."), cause))
         }
-        Outcome::Answered(_) => match Wait::of(call, &reply) {
+        Outcome::Answered(_) => match Wait::of(call) {
             Some(wait) => Some(wait.finding(call.took_us(evidence.world.now_us()))),
             None => successful_command(evidence, call, node, &command),
         },
@@ -119,13 +120,14 @@ pub fn typed_command(evidence: &Evidence<'_>) -> Option<Finding> {
 /// Explains the few successful commands whose effect deserves a headline.
 fn successful_command(evidence: &Evidence<'_>, call: &Call, node: &str, command: &str) -> Option<Finding> {
     let world = evidence.world;
-    let answer = world.terminal_answer(evidence.symptoms.typed?.terminal)?.text;
-    match command {
-        "FLUSHALL" if answer.starts_with("OK") => Some(Finding::new(
+    let reply = world.terminal_short_reply(evidence.symptoms.typed?.terminal)?;
+    match (command, reply) {
+        ("FLUSHALL", ShortReply::Ok) => Some(Finding::new(
             format!("FLUSHALL deleted all keys on {node}."),
             "Like any write, it is sent to the replicas, so a replica is not a backup.",
         )),
-        "WAITAOF" if answer.starts_with("1) (integer) 1") => Some(Finding::new(
+        // The first number is 1 if the node itself has fsynced the writes.
+        ("WAITAOF", ShortReply::Pair(1, _)) => Some(Finding::new(
             format!("WAITAOF confirmed the fsync after {}.", duration(call.took_us(world.now_us()))),
             if ignores_fsync(world, node) {
                 format!("{node}'s disk only pretends to fsync, so a power loss can still lose the writes.")
@@ -133,16 +135,13 @@ fn successful_command(evidence: &Evidence<'_>, call: &Call, node: &str, command:
                 format!("This client's writes are now on {node}'s disk.")
             },
         )),
-        "WAITAOF" if answer.starts_with("1) (integer) 0") && call.text().split(' ').nth(1) == Some("1") => {
+        ("WAITAOF", ShortReply::Pair(0, _)) if call.text().split(' ').nth(1) == Some("1") => {
             Some(Finding::new(
                 format!("WAITAOF timed out after {}.", duration(call.took_us(world.now_us()))),
                 format!("{node} has not fsynced this client's writes, so a power loss can still lose them."),
             ))
         }
-        "CLUSTER"
-            if call.text().eq_ignore_ascii_case("cluster cancelslotmigrations")
-                && answer.starts_with("OK") =>
-        {
+        ("CLUSTER", ShortReply::Ok) if call.text().eq_ignore_ascii_case("cluster cancelslotmigrations") => {
             Some(Finding::new(
                 format!("{node} canceled its slot migration."),
                 "In an atomic migration, the source keeps all keys until the handover.",
@@ -235,16 +234,11 @@ struct Wait {
 }
 
 impl Wait {
-    /// `reply` is the step of the call in which the server replied, so no client library has formatted it.
-    fn of(call: &Call, reply: &Step) -> Option<Wait> {
-        let Outcome::Answered(confirmed) = &reply.outcome else { return None };
-        Some(Wait { asked: Wait::asked_by(call)?, confirmed: confirmed.parse().ok()? })
-    }
-
-    fn asked_by(call: &Call) -> Option<u64> {
+    fn of(call: &Call) -> Option<Wait> {
+        let confirmed = call.replied_count()?.into();
         let mut words = call.text().split(' ');
         words.next().filter(|name| name.eq_ignore_ascii_case("WAIT"))?;
-        words.next()?.parse().ok()
+        Some(Wait { asked: words.next()?.parse().ok()?, confirmed })
     }
 
     fn has_timed_out(self) -> bool {
@@ -277,12 +271,7 @@ pub fn unconfirmed_wait(evidence: &Evidence<'_>) -> Option<Finding> {
     }
 
     let (call, wait, latest) = calls.applications.iter().find_map(|report| {
-        let sent = report.calls().rev().filter(|call| Wait::asked_by(call).is_some());
-        let mut answered = sent
-            .filter_map(|call| {
-                Some((call, report.steps(call).iter().rev().find_map(|it| Wait::of(call, it))?))
-            })
-            .peekable();
+        let mut answered = report.calls().rev().filter_map(|call| Some((call, Wait::of(call)?))).peekable();
         let latest = answered.peek()?.1;
         answered.find(|(_, wait)| wait.has_timed_out()).map(|(call, wait)| (call, wait, latest))
     })?;

@@ -127,6 +127,28 @@ impl Answer {
     }
 }
 
+/// A reply that is small enough to keep. Its printed form is in [`Answer`].
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ShortReply {
+    /// The status `OK`.
+    Ok,
+    /// An array of two integers, as from WAITAOF.
+    Pair(i64, i64),
+}
+
+impl ShortReply {
+    fn of(reply: &Value) -> Option<ShortReply> {
+        match (reply, reply.as_array()) {
+            (Value::Status(status), _) if status == b"OK" => Some(ShortReply::Ok),
+            (_, Some(&[Value::Integer(first), Value::Integer(second)])) => {
+                Some(ShortReply::Pair(first, second))
+            }
+            _ => None,
+        }
+    }
+}
+
 /// What the terminal's own state needs to know of a reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ReplyKind {
@@ -203,6 +225,8 @@ pub(crate) struct Terminal {
     current: Option<RunningCommand>,
     output: Chunks<TermLine>,
     answer: Answer,
+    /// The first reply in `answer`, if it is short.
+    short_reply: Option<ShortReply>,
     /// Whether the last line's answer reports a timeout.
     has_timed_out: bool,
     /// How many lines have left the queue.
@@ -251,6 +275,7 @@ impl Terminal {
             current: None,
             output: Chunks::default(),
             answer: Answer::default(),
+            short_reply: None,
             has_timed_out: false,
             begun_lines: 0,
             errors: Chunks::default(),
@@ -364,6 +389,11 @@ impl Terminal {
         &self.answer
     }
 
+    /// Returns the first reply to the last line, if it is short.
+    pub fn short_reply(&self) -> Option<ShortReply> {
+        self.short_reply
+    }
+
     /// Returns true if the last line has sent a command and given up on its reply. The server may still execute it.
     pub fn has_timed_out(&self) -> bool {
         self.has_timed_out
@@ -372,6 +402,9 @@ impl Terminal {
     fn output_line(&mut self, line: TermLine) {
         if line.kind == TermKind::Input {
             self.has_timed_out = false;
+            self.short_reply = None;
+        } else if line.kind == TermKind::Reply && self.answer.text.is_empty() {
+            self.short_reply = line.value.as_ref().and_then(ShortReply::of);
         }
         self.answer.take(&line);
         self.keep_error(&line);

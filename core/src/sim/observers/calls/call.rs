@@ -94,6 +94,8 @@ pub struct Call {
     pub(super) repeats: Option<u64>,
     /// Whether a timer of the caller fired while it waited, if that is known.
     pub(super) outlasted_timer: Option<bool>,
+    /// See [`Call::replied_count`].
+    pub(super) replied_count: Option<u32>,
     /// Whether its write stands for a whole transaction.
     pub(crate) leads_transaction: bool,
     pub(crate) command: Command,
@@ -117,6 +119,13 @@ impl Call {
     /// Whether it is a read that has missed a confirmed write.
     pub fn is_stale(&self) -> bool {
         self.missed.is_some()
+    }
+
+    /// Returns the count that a server last replied with, such as the replicas of a WAIT. The caller's result
+    /// may differ, because a library can convert it. A workload's calls have none.
+    #[doc(hidden)]
+    pub fn replied_count(&self) -> Option<u32> {
+        self.replied_count
     }
 
     /// Whether the caller got an error.

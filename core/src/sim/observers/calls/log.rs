@@ -14,6 +14,7 @@
 use super::call::{Attempt, Call, Ending};
 use super::report::Tally;
 use super::retries::Retries;
+use crate::resp::Value;
 use crate::sim::clients::command::{Command, shortened};
 use crate::sim::clients::signs::{Outcome, SLOW_US};
 use crate::sim::model::ids::NodeId;
@@ -177,6 +178,7 @@ impl Log {
             attempts_left_out: 0,
             repeats,
             outlasted_timer: None,
+            replied_count: None,
             leads_transaction: false,
             likely_node: self.served_by.get(&(command.slot, command.writes)).copied(),
             command,
@@ -313,6 +315,15 @@ impl Log {
 
         if let Some(entry) = confirmed.and_then(|write| self.writes.get_mut(self.index_of_write(write)?)) {
             entry.is_acknowledged = true;
+        }
+    }
+
+    /// Records a server's reply to a call, if it is a count.
+    pub fn note_count(&mut self, number: u64, reply: &Value) {
+        if let Some(count) = reply.as_integer().and_then(|integer| u32::try_from(integer).ok())
+            && let Some(call) = self.edit(number)
+        {
+            call.replied_count = Some(count);
         }
     }
 

@@ -321,11 +321,16 @@ impl Wire {
         while let Ok(Some(reply)) = socket.decoder.next() {
             let reply = if let Value::Attribute(_, reply) = reply { *reply } else { reply };
             let number = reply.as_integer();
-            for (pending, outcome) in socket.answer(reply) {
+            for (pending, result) in socket.answer(&reply) {
                 if let (&Kind::Wait(wanted @ 1..), Some(replicas)) = (&pending.kind, number) {
                     recorder.ledger.waited(conn, pending.request, replicas >= wanted);
                 }
-                self.settle(recorder, conn, &pending, outcome);
+                if let (Some(call), Some(result)) = (pending.call, result) {
+                    recorder.log.note_count(call, result);
+                }
+
+                let dropped = || Outcome::Refused("the transaction was not executed".to_owned());
+                self.settle(recorder, conn, &pending, result.map_or_else(dropped, outcome_of));
             }
         }
         self.sockets.insert(conn, socket);
@@ -460,13 +465,14 @@ impl Socket {
         }
     }
 
-    /// Returns the commands that a reply completes.
-    fn answer(&mut self, reply: Value) -> Vec<(PendingCommand, Outcome)> {
-        if self.is_unsolicited(&reply) {
+    /// Returns the commands that a reply completes, each with its part of the reply. The commands of a
+    /// dropped transaction have none.
+    fn answer<'a>(&mut self, reply: &'a Value) -> Vec<(PendingCommand, Option<&'a Value>)> {
+        if self.is_unsolicited(reply) {
             return Vec::new();
         }
         let Some(pending) = self.pending.pop_front() else { return Vec::new() };
-        if matches!(&reply, Value::Status(text) if text == b"QUEUED") {
+        if matches!(reply, Value::Status(text) if text == b"QUEUED") {
             self.queued.push(pending);
             return Vec::new();
         }
@@ -474,13 +480,11 @@ impl Socket {
         let mut ended = Vec::new();
         if matches!(pending.kind, Kind::Exec | Kind::Discard) {
             for (at, queued) in std::mem::take(&mut self.queued).into_iter().enumerate() {
-                let result =
-                    reply.as_array().and_then(|all| all.get(at)).or(reply.as_error().map(|_| &reply));
-                let dropped = || Outcome::Refused("the transaction was not executed".to_owned());
-                ended.push((queued, result.map_or_else(dropped, outcome_of)));
+                let result = reply.as_array().and_then(|all| all.get(at)).or(reply.as_error().map(|_| reply));
+                ended.push((queued, result));
             }
         }
-        ended.push((pending, outcome_of(&reply)));
+        ended.push((pending, Some(reply)));
         ended
     }
 }

@@ -9,7 +9,7 @@ use crate::resp::Value;
 use crate::sim::clients::app::{AppLine, AppView, Runner};
 use crate::sim::clients::form::FormationStatus;
 use crate::sim::clients::slot_move::SlotMove;
-use crate::sim::clients::terminal::{Answer, TermLine};
+use crate::sim::clients::terminal::{Answer, ShortReply, TermLine};
 use crate::sim::clients::workload::history::PendingOp;
 use crate::sim::clients::workload::stats::{Measured, WorkloadStats};
 use crate::sim::clients::workload::traffic::Traffic;
@@ -137,6 +137,12 @@ impl World {
     /// The reply to a terminal's last command. Taking the terminal's output does not clear it.
     pub fn terminal_answer(&self, terminal: u32) -> Option<Answer> {
         self.clients.terminal_answer(ClientId(terminal))
+    }
+
+    /// Returns the first reply to a terminal's last command, if it is short.
+    #[doc(hidden)]
+    pub fn terminal_short_reply(&self, terminal: u32) -> Option<ShortReply> {
+        self.clients.terminal_of(ClientId(terminal))?.short_reply()
     }
 
     /// Returns true if a terminal has sent its last command, and given up waiting for the reply.
