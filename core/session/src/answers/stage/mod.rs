@@ -81,10 +81,9 @@ fn clients(world: &World, traffic: Traffic) -> Clients {
     let mut talks = Vec::from_iter(talks.filter(|talk| !is_harmless(talk)));
 
     // A server counts as silent for a second after it has closed a connection. It is not if it has replied
-    // since. An error that Redis sent begins with an uppercase code, unlike a timeout or a reset.
-    let has_reply = traffic.newest.as_ref().is_some_and(|it| !it.error.starts_with(char::is_lowercase));
+    // since.
     if let [(node, did @ Did::Silent)] = &mut talks[..]
-        && has_reply
+        && world.workload_has_reply(&traffic.name)
         && traffic.per_second > 0
         && world.node_at((*node).into()).is_some()
     {

@@ -24,7 +24,7 @@ use super::map::{Directory, SlotMap};
 use super::operations::OpState;
 use super::refresh::Refresh;
 use super::stats::{End, Meter, WorkloadStats};
-use super::traffic::Notes;
+use super::traffic::{EndedBy, Notes};
 use crate::rng::Rng;
 use crate::sim::clients::client::Io;
 use crate::sim::clients::signs::Sign;
@@ -327,7 +327,7 @@ impl Load {
                 // A client that holds a lock finishes its work and releases it.
                 let holds_lock = state.op == Op::Unlock && state.tries == 0;
                 if state.used && state.conn.is_none() && !holds_lock {
-                    self.end_op(io, op, Outcome::Error(super::STOPPED.into()));
+                    self.end_op(io, op, Outcome::Error(super::STOPPED.into()), EndedBy::Client);
                 }
             }
         }
@@ -343,7 +343,8 @@ impl Load {
                 let sent = op.conn.is_some_and(|conn| previous.conns[conn as usize].up);
                 let why = super::STOPPED.into();
                 let unknown = sent && op.op.writes();
-                previous.end_op(io, index, if unknown { Outcome::Unknown(why) } else { Outcome::Error(why) });
+                let outcome = if unknown { Outcome::Unknown(why) } else { Outcome::Error(why) };
+                previous.end_op(io, index, outcome, EndedBy::Client);
             }
         }
         if previous.running() {

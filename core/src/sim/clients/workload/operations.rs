@@ -14,7 +14,7 @@ use super::load::{Expiry, Load, Timer};
 use super::requests::{COMMAND_LEN, write_op};
 use super::scripts;
 use super::stats::End;
-use super::traffic::Way;
+use super::traffic::{EndedBy, Way};
 use crate::sim::clients::client::Io;
 use crate::store::slot::key_slot;
 use std::rc::Rc;
@@ -208,12 +208,14 @@ impl Load {
     /// Fails an operation for which no node is known.
     pub(super) fn end_without_map(&mut self, io: &mut Io<'_>, index: u32) {
         let client = &self.clients[self.ops[index as usize].id.client as usize];
-        let why = client.refused.clone().unwrap_or_else(|| "unreachable".into());
-        self.end_op(io, index, Outcome::Error(why));
+        match client.refused.clone() {
+            Some(code) => self.end_op(io, index, Outcome::Error(code), EndedBy::Reply),
+            None => self.end_op(io, index, Outcome::Error("unreachable".into()), EndedBy::Client),
+        }
     }
 
     /// Records an operation's outcome, and lets its client continue.
-    pub(super) fn end_op(&mut self, io: &mut Io<'_>, index: u32, outcome: Outcome) {
+    pub(super) fn end_op(&mut self, io: &mut Io<'_>, index: u32, outcome: Outcome, by: EndedBy) {
         self.tell_end(io, index, &outcome);
         let now_us = io.now_us();
         let op = &mut self.ops[index as usize];
@@ -229,7 +231,7 @@ impl Load {
         let has_lock = op.op == Op::Lock && outcome == Outcome::Ok(Seen::Nothing);
         let latency_us = now_us.saturating_sub(op.invoked_us);
         self.meter.ended(now_us, latency_us, end, kind);
-        self.notes.ended(op.op, &op.key, latency_us, &outcome);
+        self.notes.ended(op.op, &op.key, latency_us, &outcome, by);
         if let (End::Ok { .. }, Some(node)) = (end, op.node) {
             self.answers.note(node, now_us.saturating_sub(op.sent_us), now_us);
         }

@@ -17,7 +17,7 @@ use super::history::{Outcome, Seen, WriteId};
 use super::load::{Expiry, Load, Stage, Timer};
 use super::map::SlotMap;
 use super::refresh::Refresh;
-use super::traffic::Way;
+use super::traffic::{EndedBy, Way};
 use crate::host::NetError;
 use crate::resp::Value;
 use crate::sim::clients::client::Io;
@@ -186,7 +186,7 @@ impl Load {
         let from = op.node.unwrap_or_default();
         let Some(error) = op.error.take() else {
             let seen = std::mem::replace(&mut op.seen, Seen::Nothing);
-            return self.end_op(io, index, Outcome::Ok(seen));
+            return self.end_op(io, index, Outcome::Ok(seen), EndedBy::Reply);
         };
 
         let kind = code(&error);
@@ -213,7 +213,7 @@ impl Load {
             }
             // A client with a fixed address has no other server to try.
             ("READONLY", _) if matches!(self.discovery, Discovery::Fixed) => {
-                self.end_op(io, index, Outcome::Error(kind.into()));
+                self.end_op(io, index, Outcome::Error(kind.into()), EndedBy::Reply);
             }
             ("TRYAGAIN" | "CLUSTERDOWN" | "LOADING" | "MASTERDOWN" | "READONLY", _) => {
                 if kind == "READONLY" {
@@ -222,9 +222,9 @@ impl Load {
                 if kind != "TRYAGAIN" {
                     self.refresh(io, client);
                 }
-                self.retry_later(io, index, kind);
+                self.retry_later(io, index, kind, EndedBy::Reply);
             }
-            _ => self.end_op(io, index, Outcome::Error(kind.into())),
+            _ => self.end_op(io, index, Outcome::Error(kind.into()), EndedBy::Reply),
         }
     }
 
@@ -239,11 +239,11 @@ impl Load {
     }
 
     /// Counts a retry, and returns true if it is allowed. Otherwise fails the operation.
-    fn allow_retry(&mut self, io: &mut Io<'_>, index: u32, kind: &str) -> bool {
+    fn allow_retry(&mut self, io: &mut Io<'_>, index: u32, kind: &str, by: EndedBy) -> bool {
         let op = &mut self.ops[index as usize];
         op.tries += 1;
         if op.tries > self.workload.retries_max || self.stage != Stage::Running {
-            self.end_op(io, index, Outcome::Error(kind.into()));
+            self.end_op(io, index, Outcome::Error(kind.into()), by);
             return false;
         }
         self.meter.retried(kind);
@@ -251,7 +251,7 @@ impl Load {
     }
 
     fn retry_at(&mut self, io: &mut Io<'_>, index: u32, kind: &str, node: u16, asking: bool) {
-        if self.allow_retry(io, index, kind) {
+        if self.allow_retry(io, index, kind, EndedBy::Reply) {
             let op = &mut self.ops[index as usize];
             op.target = Some(node);
             op.asking = asking;
@@ -259,8 +259,8 @@ impl Load {
         }
     }
 
-    fn retry_later(&mut self, io: &mut Io<'_>, index: u32, kind: &str) {
-        if self.allow_retry(io, index, kind) {
+    fn retry_later(&mut self, io: &mut Io<'_>, index: u32, kind: &str, by: EndedBy) {
+        if self.allow_retry(io, index, kind, by) {
             let op = &mut self.ops[index as usize];
             op.conn = None;
             op.stamp = op.stamp.wrapping_add(1);
@@ -312,9 +312,11 @@ impl Load {
                 Await::Nothing => {}
                 Await::Map => self.refresh_failed(io, client),
                 Await::Op(op) if was_up && self.ops[op as usize].op.writes() => {
-                    self.end_op(io, op, Outcome::Unknown(kind.into()));
+                    self.end_op(io, op, Outcome::Unknown(kind.into()), EndedBy::Client);
                 }
-                Await::Op(op) => self.retry_later(io, op, if was_up { kind } else { "unreachable" }),
+                Await::Op(op) => {
+                    self.retry_later(io, op, if was_up { kind } else { "unreachable" }, EndedBy::Client)
+                }
             }
         }
 
@@ -340,7 +342,7 @@ impl Load {
                         if self.conns[conn as usize].up && !self.ops[index as usize].op.writes() {
                             self.conns[conn as usize].awaits.retain(|other| *other != Await::Op(index));
                             self.tell_outcome(io, index, signs::Outcome::GivenUp);
-                            self.end_op(io, index, Outcome::Error("timeout".into()));
+                            self.end_op(io, index, Outcome::Error("timeout".into()), EndedBy::Client);
                         }
                         self.give_up(io, conn, "timeout");
                     }

@@ -67,6 +67,10 @@ impl Clients {
         Some(GivenMaster { sentinel: given.sentinel, address, at_us: given.at_us })
     }
 
+    pub fn workload_has_reply(&self, name: &str) -> bool {
+        self.loads().any(|load| load.name() == name && load.notes.has_reply())
+    }
+
     fn loads(&self) -> impl Iterator<Item = &Load> {
         self.all.iter().filter_map(|client| match &client.kind {
             Kind::Load(load) => Some(&**load),

@@ -74,12 +74,22 @@ pub struct Traffic {
 /// When each [`Way`] last occurred on a node; 0 for never.
 type Last = [u64; 4];
 
+/// What ended an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum EndedBy {
+    /// A server's reply, which may be an error.
+    Reply,
+    /// The client itself, for example after a timeout or a closed connection.
+    Client,
+}
+
 #[derive(Clone, Debug)]
 struct Ended {
     op: Op,
     key: Rc<str>,
     latency_us: u64,
     error: Option<Rc<str>>,
+    by: EndedBy,
 }
 
 /// A workload's recorded traffic.
@@ -100,12 +110,17 @@ impl Notes {
     }
 
     /// An operation has ended.
-    pub fn ended(&mut self, op: Op, key: &Rc<str>, latency_us: u64, outcome: &Outcome) {
+    pub fn ended(&mut self, op: Op, key: &Rc<str>, latency_us: u64, outcome: &Outcome, by: EndedBy) {
         let error = match outcome {
             Outcome::Ok(_) => None,
             Outcome::Error(kind) | Outcome::Unknown(kind) => Some(Rc::clone(kind)),
         };
-        self.newest = Some(Ended { op, key: Rc::clone(key), latency_us, error });
+        self.newest = Some(Ended { op, key: Rc::clone(key), latency_us, error, by });
+    }
+
+    /// Returns true if a server's reply ended the newest operation.
+    pub fn has_reply(&self) -> bool {
+        self.newest.as_ref().is_some_and(|ended| ended.by == EndedBy::Reply)
     }
 
     fn talks(&self, directory: &Directory, now_us: u64) -> Vec<Talk> {

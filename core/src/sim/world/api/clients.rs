@@ -231,6 +231,13 @@ impl World {
         self.clients.workload_master(name)
     }
 
+    /// Returns true if a workload's newest operation ended with a server's reply, even an error. It is false
+    /// after a timeout or a closed connection.
+    #[doc(hidden)]
+    pub fn workload_has_reply(&self, name: &str) -> bool {
+        self.clients.workload_has_reply(name)
+    }
+
     /// The statistics of a running or finished workload.
     pub fn workload_stats(&self, name: &str) -> Option<WorkloadStats> {
         self.clients.workload_stats(&self.hosts, name)
