@@ -88,7 +88,9 @@ impl Terminals {
         for line in lines {
             match line.kind {
                 terminal::TermKind::Input => self.was_redirected = false,
-                terminal::TermKind::Redirect => self.was_redirected = line.text.contains("Redirected"),
+                terminal::TermKind::Redirect => {
+                    self.was_redirected = line.text.starts_with(terminal::REDIRECTED)
+                }
                 terminal::TermKind::Error => is_lost |= self.was_redirected && line.text.contains("NOAUTH"),
                 _ => {}
             }

@@ -3,6 +3,7 @@
 //! For example, a `GET` that A1 redirects to B1 has two *stops*, and ends with B1's reply. The route is
 //! parsed from the terminal's output, so the diagram never shows more than the terminal does.
 
+use vitrine_core::sim::terminal::SENTINELS_NAME;
 use vitrine_protocol::shared::error_codes::error_code;
 use vitrine_protocol::shared::secrets::masked;
 use vitrine_protocol::{TermEntry, TermKind};
@@ -146,7 +147,7 @@ fn beginning(line: &str) -> String {
 
 /// Extracts the address from `-> The Sentinels name 10.0.0.2:6379 as the master`.
 fn named_master(text: &str) -> Option<&str> {
-    text.strip_prefix("-> The Sentinels name ")?.split(' ').next()
+    text.strip_prefix(SENTINELS_NAME)?.split(' ').next()
 }
 
 /// Extracts the slot and the next address from `-> Redirected to slot [5798] located at 10.0.0.2:7002`. There

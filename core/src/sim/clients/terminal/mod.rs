@@ -50,6 +50,13 @@ use tool::Tool;
 #[doc(hidden)]
 pub const NO_ANSWER: &str = "No answer";
 
+/// How the line starts that reports a MOVED or an ASK which the terminal follows.
+#[doc(hidden)]
+pub const REDIRECTED: &str = "-> Redirected";
+/// How the line starts that reports a switch to the Sentinels' master. Its address follows.
+#[doc(hidden)]
+pub const SENTINELS_NAME: &str = "-> The Sentinels name ";
+
 /// The reply timeout, in microseconds. Blocking commands have none.
 pub const COMMAND_TIMEOUT_US: u64 = 1_000_000;
 /// The maximum number of unread output lines. Beyond that, the oldest are dropped.
@@ -334,8 +341,8 @@ impl Terminal {
             (self.ip, self.port) = master;
             io.disconnect();
             self.forget_connection();
-            let who = if io.net.aliases.is_empty() { "Sentinels name" } else { "provider names" };
-            let text = format!("-> The {who} {} as the master", self.address());
+            let start = if io.net.aliases.is_empty() { SENTINELS_NAME } else { "-> The provider names " };
+            let text = format!("{start}{} as the master", self.address());
             self.print(io.now_us(), TermKind::Redirect, text);
         }
     }
@@ -746,7 +753,7 @@ impl Terminal {
             self.ip = host.to_string();
         }
         self.port = port;
-        let text = format!("-> Redirected to slot [{slot}] located at {}", self.address());
+        let text = format!("{REDIRECTED} to slot [{slot}] located at {}", self.address());
         self.print(io.now_us(), TermKind::Redirect, text);
         self.connect(io);
         if let Some(current) = &mut self.current {
