@@ -11,7 +11,7 @@ use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::state::armed::Armed;
 use crate::state::faults::first::{FIRST, FirstFault};
-use crate::state::faults::{FAMILIES, Family, Fit, Row, name_of, of_node, rows_of};
+use crate::state::faults::{FAMILIES, Family, Fit, Row, ToolId, name_of, of_node, rows_of};
 use crate::state::overlays::MenuTarget;
 use crate::widgets::card::{Card, NEXT, focus_when_drawn, large_button};
 use crate::widgets::markup::icon;
@@ -94,10 +94,10 @@ fn most_common(family: Family) -> &'static Row {
 
 /// Returns a name that is clear without the menu's "Clock" before it.
 fn label_of(row: &Row) -> &'static str {
-    match (row.family, row.name) {
-        (Family::Clock, "Jump") => "Clock jump",
-        (Family::Clock, "Rate") => "Clock drift",
-        (_, name) => name,
+    match row.id() {
+        Some(ToolId::ClockJump) => "Clock jump",
+        Some(ToolId::ClockDrift) => "Clock drift",
+        _ => row.name,
     }
 }
 

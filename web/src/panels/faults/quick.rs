@@ -1,7 +1,7 @@
 //! The one-click faults that the Faults tool offers for a node, such as "Cut power".
 
 use crate::state::faults::first::FIRST;
-use crate::state::faults::{ROWS, of_node};
+use crate::state::faults::{ToolId, of_node, row_of};
 use vitrine_protocol::faults::name_in_line;
 use vitrine_protocol::model::{Cluster, LinkState, NodeIndex};
 
@@ -25,9 +25,10 @@ pub fn target(cluster: &Cluster, selected: Option<NodeIndex>) -> Option<NodeInde
 pub fn faults(cluster: &Cluster, at: NodeIndex) -> Vec<Quick> {
     let node = &cluster.nodes[usize::from(at)];
     let subject = of_node(cluster, at);
-    let with_defaults = |id, title| {
-        let first = FIRST.iter().find(|first| first.name == title)?;
-        Some(Quick { id, title, effect: first.effect, lines: first.row().usual_lines(cluster, &subject) })
+    let with_defaults = |id, tool| {
+        let first = FIRST.iter().find(|first| first.tool == tool)?;
+        let row = first.row();
+        Some(Quick { id, title: row.name, effect: first.effect, lines: row.usual_lines(cluster, &subject) })
     };
 
     let replicas = cluster.present().filter(|(_, replica)| replica.replica_of == Some(at));
@@ -38,19 +39,19 @@ pub fn faults(cluster: &Cluster, at: NodeIndex) -> Vec<Quick> {
         cluster.present().any(|(_, it)| it.replica_of == Some(at) && it.link == LinkState::Online);
 
     // The partition heals after 10 s, because the writes are lost only when the old master resyncs.
-    let isolate =
-        ROWS.iter().find(|row| row.name == "Isolate" && cluster.present().count() > 1).map(|row| Quick {
-            id: "fault-isolate",
-            title: "Isolate it from the other nodes",
-            effect: match node.master && !delays.is_empty() {
-                true if has_synced_replica => {
-                    "For 10 s. Clients still write to it; a failover loses those writes."
-                }
-                true => "For 10 s. No replica is in sync, so there may be no failover.",
-                false => "For 10 s, only clients can reach it.",
-            },
-            lines: row.lines(cluster, &subject, &row.usual(), "10s"),
-        });
+    let isolate_row = row_of(ToolId::Isolate);
+    let isolate = (cluster.present().count() > 1).then(|| Quick {
+        id: "fault-isolate",
+        title: "Isolate it from the other nodes",
+        effect: match node.master && !delays.is_empty() {
+            true if has_synced_replica => {
+                "For 10 s. Clients still write to it; a failover loses those writes."
+            }
+            true => "For 10 s. No replica is in sync, so there may be no failover.",
+            false => "For 10 s, only clients can reach it.",
+        },
+        lines: isolate_row.lines(cluster, &subject, &isolate_row.usual(), "10s"),
+    });
     let delay = (!delays.is_empty()).then(|| Quick {
         id: "fault-delay",
         title: "Delay replication",
@@ -70,11 +71,11 @@ pub fn faults(cluster: &Cluster, at: NodeIndex) -> Vec<Quick> {
 
     let all = [
         failover,
-        with_defaults("fault-power", "Cut power"),
-        with_defaults("fault-kill", "Kill process"),
+        with_defaults("fault-power", ToolId::CutPower),
+        with_defaults("fault-kill", ToolId::Kill),
         isolate.filter(|_| !node.isolated),
         delay,
-        with_defaults("fault-disk", "Full disk"),
+        with_defaults("fault-disk", ToolId::FullDisk),
     ];
     all.into_iter().flatten().filter(|quick| node.process.is_up() && !is_active(quick)).collect()
 }

@@ -18,6 +18,7 @@ pub use vitrine_core::sim::language::tool::Family;
 pub use vitrine_core::sim::language::tool::Fit;
 pub use vitrine_core::sim::language::tool::On;
 pub use vitrine_core::sim::language::tool::Takes;
+pub use vitrine_core::sim::language::tool::ToolId;
 use vitrine_core::sim::language::tool::{Tool, Use};
 use vitrine_core::sim::language::{Kind, Verb};
 use vitrine_core::sim::machine::MachinePart;
@@ -45,6 +46,11 @@ pub fn name_of(family: Family) -> (&'static str, &'static str) {
 pub static ROWS: LazyLock<Vec<Row>> = LazyLock::new(|| {
     tools().map(|(verb, tool)| Row::of(verb, tool)).chain(several::ROWS.iter().cloned()).collect()
 });
+
+/// Returns the row of one of the engine's tools.
+pub fn row_of(id: ToolId) -> &'static Row {
+    ROWS.iter().find(|row| row.id() == Some(id)).expect("a tool has each ID")
+}
 
 /// The rows of a family.
 pub fn rows_of(family: Family) -> impl Iterator<Item = &'static Row> {
@@ -139,6 +145,11 @@ impl Row {
         }
     }
 
+    /// The ID of its tool, if that has one.
+    pub fn id(&self) -> Option<ToolId> {
+        if let LineSource::Tool(_, tool) = self.lines { tool.id } else { None }
+    }
+
     /// Describes the values that a parameter accepts.
     pub fn hint(&self, ask: &Ask) -> String {
         match self.lines {
@@ -179,7 +190,9 @@ impl Row {
                 from.first().map_or(String::new(), |(_, meaning)| (*meaning).to_owned())
             }
             _ if self.takes_conf(ask) => "edit".to_owned(),
-            _ if ask.of == "COUNT" && ask.label == "Next" => format!("next {}", ask.usual()),
+            _ if self.id() == Some(ToolId::DiskErrors) && ask.of == "COUNT" => {
+                format!("next {}", ask.usual())
+            }
             _ => ask.usual().to_owned(),
         };
         let words: Vec<String> =

@@ -147,9 +147,27 @@ pub(crate) const ONE_WAY: Ask =
 pub(crate) const IN_FILE: Ask =
     ask("PATH", "Only in the file", &[""]).hint("a path in the node's directory; empty for all");
 
+/// Identifies a tool that the page treats specially, whatever its label.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ToolId {
+    CutPower,
+    Kill,
+    Pause,
+    Isolate,
+    Partition,
+    FullDisk,
+    DiskErrors,
+    ClockJump,
+    ClockDrift,
+}
+
 /// A menu or palette entry that runs a scenario command.
 #[derive(Debug, PartialEq)]
 pub struct Tool {
+    /// Its ID, if code refers to it.
+    #[doc(hidden)]
+    pub id: Option<ToolId>,
     /// Its label in menus.
     pub label: &'static str,
     /// The symbol in static/index.html.
@@ -174,6 +192,7 @@ pub struct Tool {
 
 pub(crate) const fn tool(label: &'static str, icon: &'static str) -> Tool {
     Tool {
+        id: None,
         label,
         icon,
         on: None,
@@ -188,6 +207,9 @@ pub(crate) const fn tool(label: &'static str, icon: &'static str) -> Tool {
 }
 
 impl Tool {
+    pub(crate) const fn id(self, id: ToolId) -> Tool {
+        Tool { id: Some(id), ..self }
+    }
     pub(crate) const fn on(self, on: On) -> Tool {
         Tool { on: Some(on), ..self }
     }

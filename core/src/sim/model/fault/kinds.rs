@@ -18,7 +18,7 @@ use crate::sim::drivers::scenario::args::Args;
 use crate::sim::drivers::scenario::grammar::{Group as G, fault_row as row};
 use crate::sim::drivers::scenario::parts::*;
 use crate::sim::drivers::scenario::tool::{
-    Family, Fit, IN_FILE, KEPT, LONGER, ONE_WAY, On, WAY, WORDS, ask, choose, tool,
+    Family, Fit, IN_FILE, KEPT, LONGER, ONE_WAY, On, ToolId, WAY, WORDS, ask, choose, tool,
 };
 use crate::sim::drivers::scenario::{Kind, Part};
 use crate::sim::drivers::sweep::dice::{Die, drawn, drawn_link};
@@ -36,7 +36,7 @@ faults! {
         rows: [row(G::Process, "kill", &[NODE, FOR],
             "SIGKILL: the process dies immediately. The kernel still has everything it wrote to files.",
             "kill A1", |a| F::Kill { node: node(a) })
-            .tools(&[tool("Kill process", "i-kill").fits(Fit::There).key("K").shown()])],
+            .tools(&[tool("Kill process", "i-kill").id(ToolId::Kill).fits(Fit::There).key("K").shown()])],
         drawn: [drawn(Die::Process, 0..1, |_, node| F::Kill { node })],
     }
 
@@ -51,7 +51,7 @@ faults! {
             "The host loses power: memory is lost, and so is data that was not synced to disk, except what you choose to keep.",
             "crash A1 for 20s", |a| F::PowerLoss { node: node(a), unsynced: keeping(a) })
             .tools(&[
-                tool("Cut power", "i-bolt").fits(Fit::Powered).key("X").shown().asks(&[KEPT]),
+                tool("Cut power", "i-bolt").id(ToolId::CutPower).fits(Fit::Powered).key("X").shown().asks(&[KEPT]),
                 tool("Cut power (torn write)", "i-torn").family(Family::Disk).fits(Fit::Powered).shown().given(&[("keeping", "torn")])
                     .help("The host loses power, and only some sectors of the unsynced data reach the disk."),
             ])],
@@ -100,7 +100,7 @@ faults! {
         rows: [row(G::Process, "pause", &[NODE, FOR],
             "SIGSTOP: the process stops, but its host keeps running.",
             "pause A1 for 8s", |a| F::Pause { node: node(a) })
-            .tools(&[tool("Pause process", "i-pause").fits(Fit::Up).key("P").shown()])],
+            .tools(&[tool("Pause process", "i-pause").id(ToolId::Pause).fits(Fit::Up).key("P").shown()])],
         drawn: [drawn(Die::Process, 2..3, |_, node| F::Pause { node })],
     }
 
@@ -173,9 +173,10 @@ faults! {
                 "Hosts in different groups cannot reach each other. Hosts in no group reach everyone.",
                 "partition A1 | B1 C1 A2 B2 C2 for 15s", |a| F::Partition { shape: Shape::Groups { groups: a.get_groups("HOST") } })
                 .tools(&[
-                    tool("Network partition", "i-wall").key("W").shown()
+                    tool("Network partition", "i-wall").id(ToolId::Partition).key("W").shown()
                         .help("These nodes and all others cannot reach each other. Use | to separate several groups."),
-                    tool("Isolate", "i-isolate").on(On::Node).fits(Fit::Reached).key("I").shown().help("No other node can reach it, but clients can."),
+                    tool("Isolate", "i-isolate").id(ToolId::Isolate).on(On::Node).fits(Fit::Reached).key("I").shown()
+                        .help("No other node can reach it, but clients can."),
                 ]),
         ],
         drawn: [drawn_link(0..2, |dice, _| F::Partition { shape: dice.shape() })],
@@ -337,7 +338,7 @@ faults! {
         rows: [row(G::Disk, "disk-full", &[NODE, Opt(&[Word("leaving"), Arg("SIZE", Kind::Size)]), FOR],
             "The disk is full, except for the space given with `leaving`, in pages of 4 KiB.",
             "disk-full A1 leaving 64KiB", |a| F::DiskFull { node: node(a), free_bytes: a.get_num("SIZE") })
-            .tools(&[tool("Full disk", "i-dfull").shown().asks(&[ask("SIZE", "Leaving", &["", "4KiB", "64KiB"])])
+            .tools(&[tool("Full disk", "i-dfull").id(ToolId::FullDisk).shown().asks(&[ask("SIZE", "Leaving", &["", "4KiB", "64KiB"])])
                 .help("The disk is full (ENOSPC).")])],
         drawn: [drawn(Die::Disk, 0..1, |dice, node| F::DiskFull { node, free_bytes: dice.below(40_000) })],
     }
@@ -369,7 +370,7 @@ faults! {
             "disk-errors A1 fsync times 1", |a| F::DiskEio { node: node(a), on: EioOn {
                 read: a.has("read"), write: a.has("write"), fsync: a.has("fsync"), path: a.maybe_text("PATH"), count: a.maybe_num("COUNT"),
             } })
-            .tools(&[tool("Disk errors", "i-dsync").shown().asks(&[
+            .tools(&[tool("Disk errors", "i-dsync").id(ToolId::DiskErrors).shown().asks(&[
                 choose(WORDS, "What fails", &[("fsync", "fsyncs"), ("write", "writes"), ("read", "reads"), ("read write fsync", "everything")]),
                 ask("COUNT", "Next", &["1", ""]).hint("how many times; empty for always"), IN_FILE,
             ])])],
@@ -441,7 +442,7 @@ faults! {
         rows: [row(G::Clock, "clock-jump", &[NODE, Arg("BY", Kind::SignedTime), FOR],
             "The wall clock is set forward or back.",
             "clock-jump A1 -30s", |a| F::ClockJump { node: node(a), delta_us: a.get_num("BY") })
-            .tools(&[tool("Jump", "i-jump").shown().asks(&[ask("BY", "By", &["+30s", "-30s", "+1h"])])])],
+            .tools(&[tool("Jump", "i-jump").id(ToolId::ClockJump).shown().asks(&[ask("BY", "By", &["+30s", "-30s", "+1h"])])])],
         drawn: [drawn(Die::Clock, 2..4, |dice, node| F::ClockJump { node, delta_us: dice.below(8_000_000) as i64 - 4_000_000 })],
     }
 
@@ -456,7 +457,7 @@ faults! {
         rows: [row(G::Clock, "clock-rate", &[NODE, Arg("FACTOR", Kind::Factor), FOR],
             "Both clocks of a host run too fast or too slow.",
             "clock-rate A1 1.5x", |a| F::ClockDrift { node: node(a), rate_ppm: a.get_num("FACTOR") })
-            .tools(&[tool("Rate", "i-drift").shown().asks(&[ask("FACTOR", "Speed factor", &["0.3x", "2x", "10x"])])])],
+            .tools(&[tool("Rate", "i-drift").id(ToolId::ClockDrift).shown().asks(&[ask("FACTOR", "Speed factor", &["0.3x", "2x", "10x"])])])],
         drawn: [drawn(Die::Clock, 1..2, |dice, node| F::ClockDrift { node, rate_ppm: 300_000 + dice.below(2_000_000) })],
     }
 

@@ -12,7 +12,7 @@ use crate::panels::stage::zones::words::title;
 use crate::panels::stage::{client_sides, labels, wall};
 use crate::state::act::Act;
 use crate::state::faults;
-use crate::state::faults::{Family, On, ROWS, Row, Subject, name_of, rows_of};
+use crate::state::faults::{Family, On, Row, Subject, ToolId, name_of, row_of, rows_of};
 use crate::state::overlays::{MenuTarget, Sheet};
 use crate::state::tools::Tool;
 use vitrine_core::sim::language::{Command, Whom, parse_line};
@@ -221,8 +221,8 @@ fn node_menu(index: NodeIndex, cluster: &Cluster, looked: Looked) -> Option<Menu
     items.extend(rows(Family::Process, target, cluster));
     items.push(MenuItem::Rule);
 
-    let isolate = ROWS.iter().find(|row| row.key == Some("I"));
-    items.extend(isolate.filter(|row| row.fits_node(cluster, index.into())).map(MenuItem::Row));
+    let isolate = row_of(ToolId::Isolate);
+    items.extend(isolate.fits_node(cluster, index.into()).then_some(MenuItem::Row(isolate)));
     items.push(submenu_item(Family::Network));
     items.push(MenuItem::Open(Sub::Links, "i-clamp", "Link to"));
     // Dragging the node does the same.
