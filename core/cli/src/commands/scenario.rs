@@ -124,6 +124,13 @@ impl Runner for NoRunner {
     }
 }
 
+/// Why a run cannot pass although nothing failed.
+struct Incomplete {
+    headline: String,
+    /// The gap of the setup that the headline quotes.
+    quoted_gap: Option<Gap>,
+}
+
 /// A running scenario.
 pub struct Run {
     scenario: Scenario,
@@ -169,8 +176,9 @@ impl Run {
     }
 
     /// Returns why the run is incomplete even if nothing failed, or `None` if it can pass.
-    fn gap(&self, passed_count: usize, has_foreign_hash: bool) -> Option<String> {
-        Some(if self.runner.was_asked.get() || self.recordings().any(|sent| sent.is_empty()) {
+    fn incomplete(&self, passed_count: usize, has_foreign_hash: bool) -> Option<Incomplete> {
+        let world = self.player.world();
+        let headline = if self.runner.was_asked.get() || self.recordings().any(|sent| sent.is_empty()) {
             "It runs JavaScript, which only the page can do. Open it there.".into()
         } else if !self.player.is_over() {
             let line = self.line_of(self.player.step());
@@ -178,24 +186,26 @@ impl Run {
             format!("It is still at line {line} after {events} events. Shorten it, or raise --max-events.")
         } else if has_foreign_hash {
             "Another version recorded it, so its hash cannot be checked. Remove `expect hash`.".into()
-        } else if let Some(gap) = self.player.world().open_pod_gap() {
-            gap
+        } else if let Some(headline) = world.open_pod_gap() {
+            return Some(Incomplete { headline, quoted_gap: world.pod_gaps().next().cloned() });
         } else if passed_count == 0 {
             "It has no `expect` command, so nothing was checked. Add one.".into()
         } else {
             return None;
-        })
+        };
+        Some(Incomplete { headline, quoted_gap: None })
     }
 
     /// Reports the gaps of an import. They do not change the verdict, which is about the setup in the scenario's header.
-    fn add_setup_gaps(&self, checked: &mut Checked) {
+    /// Omits `quoted_gap`, which the headline already has.
+    fn add_setup_gaps(&self, checked: &mut Checked, quoted_gap: Option<Gap>) {
         let mut gaps = self.player.world().gaps();
         if checked.verdict == Verdict::Passed && !gaps.open.is_empty() {
             let open = count(gaps.open.len() as u64, "gap", "gaps");
             checked.headline +=
                 &format!(" The setup has {open}, so the real servers may behave differently.");
         } else {
-            gaps.open.retain(|gap| !checked.headline.contains(&gap.text));
+            gaps.open.retain(|gap| !gap.is_among(quoted_gap.as_slice()));
         }
         checked.remarks.notes.extend(gaps.remarks());
         checked.remarks.gaps.open.extend(gaps.open);
@@ -224,10 +234,11 @@ impl Run {
         let is_foreign = |failure: &&Remark| is_foreign_hash(&self.scenario, failure);
         let (foreign, failures): (Vec<&Remark>, Vec<_>) =
             outcome.failures.iter().chain(&outcome.refused).partition(is_foreign);
-        let gap = self.gap(outcome.held, !foreign.is_empty());
+        let incomplete = self.incomplete(outcome.held, !foreign.is_empty());
 
         let passed = format!("{} passed", count(outcome.held as u64, "expectation", "expectations"));
-        let (verdict, headline) = match (failures.first(), gap) {
+        let mut quoted_gap = None;
+        let (verdict, headline) = match (failures.first(), incomplete) {
             (Some(first), _) => {
                 let rest = if self.player.is_over() && outcome.refused.is_none() {
                     ""
@@ -236,7 +247,10 @@ impl Run {
                 };
                 (Verdict::Failed, format!("Line {} failed; {passed}.{rest}", self.line_of(first.step)))
             }
-            (None, Some(gap)) => (Verdict::Incomplete, gap),
+            (None, Some(incomplete)) => {
+                quoted_gap = incomplete.quoted_gap;
+                (Verdict::Incomplete, incomplete.headline)
+            }
             (None, None) => {
                 (Verdict::Passed, format!("{passed} in {} of simulated time.", plain_duration(outcome.at_us)))
             }
@@ -269,7 +283,7 @@ impl Run {
         if self.recordings().any(|recording| !recording.is_empty()) {
             checked.remarks.notes.push("JavaScript did not run: its recorded commands were replayed.".into());
         }
-        self.add_setup_gaps(&mut checked);
+        self.add_setup_gaps(&mut checked, quoted_gap);
         self.add_warnings(&mut checked);
         checked.hide(Secrets::for_report(self.player.world()));
         checked
