@@ -205,6 +205,14 @@ impl Fatal {
             Fatal::MissingFolder(path) | Fatal::MissingScript(path) | Fatal::ReadOnlyFile(path) => Some(path),
         }
     }
+
+    /// Returns what its sentence quotes: the path, or the server's own message.
+    pub fn subject(&self) -> &str {
+        match self {
+            Fatal::Refused(message) => message,
+            Fatal::MissingFolder(path) | Fatal::MissingScript(path) | Fatal::ReadOnlyFile(path) => path,
+        }
+    }
 }
 
 impl fmt::Display for Fatal {

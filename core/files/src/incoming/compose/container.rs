@@ -87,6 +87,8 @@ pub(super) struct Log {
     pub hints: OrdSet<String>,
     /// Why the real container would have no server.
     pub failure: Option<String>,
+    /// The path or the server's message that the failure quotes, if a server's start caused it.
+    pub failure_subject: Option<String>,
     /// The directives that cause the failure, as clues to its line.
     pub failure_clues: Vec<String>,
     /// Why its last attempt to create a cluster failed.

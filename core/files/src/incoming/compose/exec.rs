@@ -140,6 +140,7 @@ impl<'a> Daemon<'a> {
                 // The first cause leads the message, so its path should choose the line.
                 if container.log.failure.is_none() {
                     container.log.failure_clues.extend(cause.path().map(Into::into));
+                    container.log.failure_subject = Some(self.project.redacted(cause.subject().into()));
                 }
                 container.log.failure.get_or_insert(self.project.redacted(cause.to_string()));
             }

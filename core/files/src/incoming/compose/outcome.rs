@@ -97,7 +97,7 @@ impl Daemon<'_> {
         };
         is_foreign
             && !container.log.read.contains(path)
-            && container.log.failure.as_ref().is_some_and(|why| why.contains(path))
+            && container.log.failure_subject.as_ref().is_some_and(|subject| subject.contains(path))
     }
 
     /// Returns whether a gap or a missing file could make the real container behave differently.
