@@ -26,7 +26,7 @@ pub const PODS: &str = include_str!("pods/sidecars.vitrine");
 
 /// The world of [`PODS`], once they are ready.
 pub fn pods() -> Engine {
-    let mut engine = Engine::open(PODS, false).unwrap();
+    let mut engine = Engine::open(PODS).unwrap();
     crate::engine::testing::until_started(&mut engine);
     engine
 }
@@ -80,7 +80,7 @@ pub fn text_of(name: &str) -> String {
 
 /// The world of some lines of a scenario, at an instant.
 pub fn world(lines: &str, at_ms: u64) -> Engine {
-    let mut engine = Engine::open(&format!("vitrine 1\n{lines}\n"), true).unwrap();
+    let mut engine = Engine::open_paused(&format!("vitrine 1\n{lines}\n")).unwrap();
     run_to(&mut engine, at_ms);
     engine
 }

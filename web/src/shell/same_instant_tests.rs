@@ -9,6 +9,7 @@ use vitrine_protocol::questions::AnyQuestion;
 use vitrine_protocol::questions::ledger::Class;
 use vitrine_protocol::questions::why::{Fact, Why};
 use vitrine_session::engine::Engine;
+use vitrine_session::engine::begin::{ShareAs, SharedData};
 use vitrine_session::engine::testing::line;
 
 const CLUSTER: &str = "vitrine 1
@@ -207,9 +208,11 @@ fn travel_through(page: &mut Page) -> Vec<(u64, OrdMap<String, String>)> {
 }
 
 fn is_the_same_every_way(scenario: &str) {
-    let mut page = Page::of(Engine::open(scenario, true).unwrap());
+    let mut page = Page::of(Engine::open_paused(scenario).unwrap());
     let live = travel_through(&mut page);
-    let mut reloaded = Page::of(Engine::open(&page.engine.share(true, false).unwrap(), true).unwrap());
+    let mut reloaded = Page::of(
+        Engine::open_paused(&page.engine.share(ShareAs::Link, SharedData::Original).unwrap()).unwrap(),
+    );
     for (at_us, panels) in &live {
         reloaded.run(*at_us, *at_us);
         reloaded.shows(panels, "after a reload of the link");
@@ -239,7 +242,7 @@ fn pods_look_the_same_every_way() {
 
 #[test]
 fn sentinels_from_the_browsers_storage_know_the_new_master() {
-    let mut first = Page::of(Engine::open(SENTINELS, true).unwrap());
+    let mut first = Page::of(Engine::open_paused(SENTINELS).unwrap());
     first.run(40_000_000, 40_000_000);
     let masters = |page: &Page| -> Vec<String> {
         page.world.cluster.sentinels().map(|node| node.watch.as_ref().unwrap().master_name.clone()).collect()
@@ -256,7 +259,7 @@ fn sentinels_from_the_browsers_storage_know_the_new_master() {
 #[test]
 fn another_program_is_neither_master_nor_replica_and_looks_the_same_every_way() {
     let scenario = "vitrine 1\nnodes A1 C1 B2\nconf A1 \"#!ping\\nport 7001\\n\"\nconf B2 add \"replicaof 10.0.0.2 7002\"\nat 9s kill A1 for 4s\n";
-    let mut page = Page::of(Engine::open(scenario, true).unwrap());
+    let mut page = Page::of(Engine::open_paused(scenario).unwrap());
     page.run(1_000_000, 130_000);
     assert!(!page.engine.starting());
     let roles: Vec<&str> = page.world.cluster.nodes.iter().map(|node| node.role()).collect();
@@ -267,7 +270,7 @@ fn another_program_is_neither_master_nor_replica_and_looks_the_same_every_way() 
 /// Without a link a reload begins a new run from the disks.
 #[test]
 fn a_cluster_from_the_browsers_storage_looks_the_same_every_way() {
-    let mut first = Page::of(Engine::open(CLUSTER, true).unwrap());
+    let mut first = Page::of(Engine::open_paused(CLUSTER).unwrap());
     first.run(3_900_000, 3_900_000);
     let world = first.engine.world();
     let engine =

@@ -114,7 +114,7 @@ impl Host {
         let (mut keeper, found) = Keeper::open(start.tab).await;
 
         let open = |link: String| {
-            let opened = if start.covered { Engine::open_covered(&link) } else { Engine::open(&link, true) };
+            let opened = if start.covered { Engine::open_covered(&link) } else { Engine::open_paused(&link) };
             opened.map(Engine::opened_by_link)
         };
         let (mut engine, refused) = match start.open.map(open) {
@@ -200,7 +200,7 @@ impl Host {
             }),
             ToHost::DescribePrevious { id } => self.describe_previous(id),
             ToHost::RestorePrevious { id } => self.restore_previous(id),
-            ToHost::Switch { id, text } => self.switch(id, with_error_text(Engine::open(&text, false))),
+            ToHost::Switch { id, text } => self.switch(id, with_error_text(Engine::open(&text))),
             ToHost::OpenArchived { id, slot } => self.start_restore(id, Some(slot)),
             ToHost::ListArchive { id } => {
                 self.ask_store(id, |store| async move { store.list_archive().await.map(Answer::Archive) });
@@ -220,8 +220,10 @@ impl Host {
             ToHost::Open { id, text, wait } => {
                 let opened = if backup::is_backup(&text) {
                     Engine::open_backup(&text).map_err(|error| error.to_string())
+                } else if wait {
+                    with_error_text(Engine::open_paused(&text))
                 } else {
-                    with_error_text(Engine::open(&text, wait))
+                    with_error_text(Engine::open(&text))
                 };
                 self.replace_or_refuse(id, opened);
             }

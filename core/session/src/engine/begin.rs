@@ -5,7 +5,7 @@
 //!
 //! The file has four parts:
 //!
-//! - Opening: `read` parses the text, and `Engine::open` creates the world, paused if the caller asks.
+//! - Opening: `read` parses the text, and `Engine::open` or `open_paused` creates the world.
 //! - Restoring: `Engine::of_stored` starts a new run from the nodes' files in browser storage. The header
 //!   is stored with them (`Engine::meta`), so that a reload knows which setup they belong to.
 //! - Exporting: `Engine::share` writes the run so far as a scenario or a link.
@@ -105,6 +105,32 @@ fn without_advice(error: &ScenarioError) -> &str {
     error.message.split(": ").next().unwrap_or_default()
 }
 
+/// The form of an exported run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ShareAs {
+    /// The URL fragment of a link.
+    Link,
+    /// Scenario text.
+    Text,
+}
+
+/// The data in an exported run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SharedData {
+    /// The user's own, unless the world has the secrets of a manifest.
+    Original,
+    /// Generated values replace the user's data and passwords.
+    Generated,
+}
+
+/// Whether time passes in a world that was just opened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum InitialState {
+    Playing,
+    /// The world waits for the user to start it.
+    Paused,
+}
+
 /// The origin of a world, and the remaining commands of its scenario.
 #[derive(Default)]
 pub(super) struct Beginning {
@@ -146,6 +172,13 @@ pub(super) struct Opened {
     pub linked: bool,
     /// Whether another version of the engine recorded it.
     pub other_engine: bool,
+}
+
+impl Opened {
+    /// Returns true for the run of a failed test. Saved runs record that only as a prefix of their title.
+    pub fn is_failed_test(&self) -> bool {
+        self.source.scenario.title.starts_with(FAILED_TEST)
+    }
 }
 
 /// Parses scenario text or a link (a full URL, or the part after `#s=`).
@@ -263,26 +296,34 @@ pub fn refused_file(world: &World) -> Option<String> {
 }
 
 impl Engine {
-    /// Opens scenario text or a link. Its commands execute as time passes. With `wait`, the world starts
-    /// paused.
+    /// Opens scenario text or a link. Its commands execute as time passes.
     ///
     /// # Errors
     /// The text is invalid. The message has the position.
-    pub fn open(text: &str, wait: bool) -> Result<Engine, OpenError> {
-        Engine::of_opened(read(text)?, wait)
+    pub fn open(text: &str) -> Result<Engine, OpenError> {
+        Engine::of_opened(read(text)?, InitialState::Playing)
     }
 
-    pub(super) fn of_opened(opened: Opened, wait: bool) -> Result<Engine, OpenError> {
+    /// Like [`Engine::open`], but the world waits for the user to start it.
+    ///
+    /// # Errors
+    /// The text is invalid. The message has the position.
+    pub fn open_paused(text: &str) -> Result<Engine, OpenError> {
+        Engine::of_opened(read(text)?, InitialState::Paused)
+    }
+
+    pub(super) fn of_opened(opened: Opened, state: InitialState) -> Result<Engine, OpenError> {
+        let is_failed_test = opened.is_failed_test();
         let Opened { source, text, other_engine, .. } = opened;
         let mut engine = Engine::of_scenario(&source.scenario)?;
         engine.begin.script = engine.begin.scripted.then(|| source.script());
         let scenario = source.scenario;
         engine.begin.other_engine = other_engine;
         engine.begin.opened = text;
-        engine.begin.waiting = wait;
-        engine.pace.playing = !wait;
+        engine.begin.waiting = state == InitialState::Paused;
+        engine.pace.playing = state == InitialState::Playing;
 
-        if scenario.title.starts_with(FAILED_TEST) {
+        if is_failed_test {
             engine.begin.last_lines = last_lines(&scenario);
             engine.begin.failed_test = scenario.title;
             // The fast-forward ends when the script does.
@@ -458,24 +499,28 @@ impl Engine {
         deployment
     }
 
-    /// Exports the run so far as a link if `link` is set, and otherwise as scenario text. If `generated` is
-    /// set, generated values replace the user's data and passwords.
-    pub fn share(&self, link: bool, generated: bool) -> Result<String, ShareError> {
-        self.share_in(Format::default(), link, generated)
+    /// Exports the run so far as a link or as scenario text.
+    pub fn share(&self, form: ShareAs, data: SharedData) -> Result<String, ShareError> {
+        self.share_in(Format::default(), form, data)
     }
 
-    pub(super) fn share_in(&self, format: Format, link: bool, generated: bool) -> Result<String, ShareError> {
+    pub(super) fn share_in(
+        &self,
+        format: Format,
+        form: ShareAs,
+        data: SharedData,
+    ) -> Result<String, ShareError> {
         let scenario =
-            self.recorded_scenario(format, generated).map_err(|reason| ShareError::NoScenario { reason })?;
-        if link {
-            return Ok(fragment_of(&scenario)?);
+            self.recorded_scenario(format, data).map_err(|reason| ShareError::NoScenario { reason })?;
+        match form {
+            ShareAs::Link => Ok(fragment_of(&scenario)?),
+            ShareAs::Text => scenario.to_checked_text().map_err(|cause| ShareError::Unreadable { cause }),
         }
-        scenario.to_checked_text().map_err(|cause| ShareError::Unreadable { cause })
     }
 
-    fn recorded_scenario(&self, format: Format, generated: bool) -> Result<Scenario, String> {
+    fn recorded_scenario(&self, format: Format, data: SharedData) -> Result<Scenario, String> {
         // The secrets of a manifest never leave the page.
-        let generated = generated || !Secrets::of(self.world()).is_empty();
+        let generated = data == SharedData::Generated || !Secrets::of(self.world()).is_empty();
         let scenario = if generated {
             StandIn::new(self.world()).scenario().map_err(|why| why.to_string())?
         } else {

@@ -17,7 +17,7 @@
 //! Two special cases use the same playback: a *finding* is a failure that an audit found, and a *figure* is
 //! a run with a fixed end and a scrubber.
 
-use super::begin::{OpenError, Opened, read};
+use super::begin::{InitialState, OpenError, Opened, read};
 use super::figure::FirstPass;
 use super::pace::EVENTS_PER_BATCH;
 use super::{CLUSTER_TAB, Engine, Flow};
@@ -94,9 +94,9 @@ impl Engine {
         text: &str,
         scout: fn(&Scenario) -> Result<Scout, String>,
     ) -> Result<Engine, OpenError> {
-        if opened.source.scenario.title.starts_with(vitrine_core::sim::testbed::FAILED_TEST) {
+        if opened.is_failed_test() {
             // The test's author wants to see the moment of failure, with all panels.
-            return Engine::of_opened(opened, true);
+            return Engine::of_opened(opened, InitialState::Paused);
         }
 
         add_aftermath(&mut opened.source.scenario);
@@ -110,7 +110,7 @@ impl Engine {
             ..Cover::default()
         };
 
-        let mut engine = Engine::of_opened(opened, true)?;
+        let mut engine = Engine::of_opened(opened, InitialState::Paused)?;
         let covered = Covered {
             text: text.to_owned(),
             cover,
@@ -354,7 +354,7 @@ impl Engine {
                 return self.handle(message);
             }
             _ => {
-                let Ok(mut unplayed) = Engine::open(&covered.text, true) else {
+                let Ok(mut unplayed) = Engine::open_paused(&covered.text) else {
                     return self.handle_call(message);
                 };
                 if !matches!(

@@ -44,7 +44,7 @@ pub(crate) use lesson::disclosure::Disclosure;
 
 use crate::cluster_snapshot::Gatherer;
 use crate::code;
-use crate::engine::begin::{Beginning, OpenError};
+use crate::engine::begin::{Beginning, OpenError, ShareAs, SharedData};
 use crate::engine::durable::Durable;
 use crate::engine::frames::Sent;
 use crate::engine::pace::Pace;
@@ -344,7 +344,9 @@ impl Engine {
                 self.answer(id, Ok(Answer::State(Box::new(state))));
             }
             ToEngine::Share { id, link, generated, format } => {
-                let shared = self.share_in(format, link, generated).map_err(|error| error.to_string());
+                let form = if link { ShareAs::Link } else { ShareAs::Text };
+                let data = if generated { SharedData::Generated } else { SharedData::Original };
+                let shared = self.share_in(format, form, data).map_err(|error| error.to_string());
                 self.answer(id, shared.map(Answer::Text))
             }
         }

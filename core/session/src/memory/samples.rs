@@ -265,7 +265,7 @@ mod tests {
     #[test]
     fn of_many_nodes_each_line_says_which_value_it_draws() {
         let engine =
-            crate::engine::Engine::open("vitrine 1\ncluster shards 7 replicas 1\nformed\n", true).unwrap();
+            crate::engine::Engine::open_paused("vitrine 1\ncluster shards 7 replicas 1\nformed\n").unwrap();
         let names: Vec<String> =
             names(engine.world()).into_iter().skip(WORK.len()).map(|(_, name)| name).collect();
         assert_eq!(names, ["of all nodes", "highest", "furthest behind"]);

@@ -14,7 +14,7 @@ fn failover(lines: &str, until_s: u64) -> (Engine, u32) {
         "vitrine 1\ncluster shards 3 replicas 1 timeout 2s\nconf all add \"appendonly no\"\n\
          conf all add \"repl-diskless-sync-delay 0\"\nformed\n{lines}\n"
     );
-    let mut engine = Engine::open(&text, true).unwrap();
+    let mut engine = Engine::open_paused(&text).unwrap();
     engine.handle(ToEngine::RunUntil { id: 0, until_us: until_s * 1_000_000, relative: false });
     while engine.advance(&|| 0.0, 1.0) {}
     let client = told(&mut engine, Callers).unwrap()[0].client;

@@ -102,7 +102,7 @@ mod tests {
     fn isolating_the_master_loses_writes_wherever_failover_is_automatic() {
         let load = Form::preset(0, &Default::default()).line();
         for (topology, seed) in TOPOLOGIES[2..].iter().flat_map(|it| (1..=3).map(move |seed| (it, seed))) {
-            let mut engine = Engine::open(&scenario_text(&seed.to_string(), topology.3), true).unwrap();
+            let mut engine = Engine::open_paused(&scenario_text(&seed.to_string(), topology.3)).unwrap();
             testing::run_to(&mut engine, 9_000);
             line(&mut engine, &load).unwrap();
             testing::run_to(&mut engine, 10_000);

@@ -16,7 +16,7 @@ struct Run(Engine);
 impl Run {
     /// A simulation in which the replicas have their masters' data.
     fn of(head: &str) -> Run {
-        let mut run = Run(Engine::open(&format!("vitrine 1\n{head}\n"), true).unwrap());
+        let mut run = Run(Engine::open_paused(&format!("vitrine 1\n{head}\n")).unwrap());
         run.pass(12_000);
         run
     }
@@ -282,7 +282,7 @@ fn a_node_that_answers_reads_is_not_said_to_refuse_every_key() {
 
 #[test]
 fn nodes_of_a_cluster_that_still_read_their_files_are_no_rivals() {
-    let mut run = Run(Engine::open(&format!("vitrine 1\n{SIX}\n"), true).unwrap());
+    let mut run = Run(Engine::open_paused(&format!("vitrine 1\n{SIX}\n")).unwrap());
     for _ in 0..10 {
         assert!(!run.remark().contains("each accept writes"));
         run.pass(1);

@@ -303,7 +303,7 @@ mod tests {
     fn the_run_of_a_test_shows_commands_in_place_of_code() {
         let mut testbed = Testbed::new(&Options::new(Shape::Single)).unwrap();
         testbed.report_calls("call 1 12 get color\ncall 2 7 incr n\n");
-        let mut engine = Engine::open(&testbed.scenario().unwrap().to_text(), true).unwrap();
+        let mut engine = Engine::open_paused(&testbed.scenario().unwrap().to_text()).unwrap();
         // A recorded run pauses at its end.
         engine.handle(ToEngine::RunUntil { id: 0, until_us: 1_000_000, relative: false });
         while engine.advance(&|| 0.0, 1.0) {}

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::answers::outcome::application::unconfirmed_losses;
+use crate::engine::begin::{ShareAs, SharedData};
 use crate::engine::testing::{acknowledged, formed, line, run_for, until_started};
 use crate::memory::symptoms::directive;
 use std::collections::BTreeSet;
@@ -105,9 +106,9 @@ fn every_choice_in_the_answers_shows_what_its_caption_claims() {
 
 #[test]
 fn a_link_rests_on_its_loss_and_plays_from_its_start_to_its_end() {
-    let mut author = Engine::open(&sample("fsync"), false).unwrap();
+    let mut author = Engine::open(&sample("fsync")).unwrap();
     run_for(&mut author, 30);
-    let mut engine = at_rest(&author.share(true, false).unwrap(), None).unwrap();
+    let mut engine = at_rest(&author.share(ShareAs::Link, SharedData::Original).unwrap(), None).unwrap();
     let Recording { rest_us, end_us, .. } = recording(&engine);
     assert!((9_800_000..14_000_000).contains(&rest_us), "{rest_us}");
     assert!(shown(&engine).lost > 0);
@@ -134,7 +135,7 @@ fn every_offered_control_reruns_a_shared_cluster() {
         line(&mut author, action).unwrap();
         run_for(&mut author, 1);
     }
-    let link = author.share(true, false).unwrap();
+    let link = author.share(ShareAs::Link, SharedData::Original).unwrap();
     let controls = Controls.answer(&author).unwrap();
     assert_eq!(controls.len(), 7, "all but Sentinel's: {controls:?}");
 
@@ -158,7 +159,11 @@ fn a_choice_overrides_stored_files_and_later_configurations() {
         line(&mut author, action).unwrap();
         run_for(&mut author, 3);
         assert_eq!(directive(author.world(), 0, "appendfsync").unwrap(), "no");
-        let engine = at_rest(&author.share(true, false).unwrap(), choice("appendfsync", "always")).unwrap();
+        let engine = at_rest(
+            &author.share(ShareAs::Link, SharedData::Original).unwrap(),
+            choice("appendfsync", "always"),
+        )
+        .unwrap();
         assert_eq!(directive(engine.world(), 0, "appendfsync").unwrap(), "always");
     }
 }
@@ -170,7 +175,7 @@ fn a_control_that_would_mislead_is_refused() {
         assert!(at_rest(&text, choice(name, value)).err().unwrap().contains(why));
     }
 
-    let mut author = Engine::open(&text, false).unwrap();
+    let mut author = Engine::open(&text).unwrap();
     run_for(&mut author, 15);
     let offered = Controls.answer(&author).unwrap();
     assert_eq!(offered, [Control::parse("appendonly:yes,no").unwrap()]);

@@ -72,7 +72,8 @@ fn gaps_in_imported_files_prevent_a_pass_and_guessed_settings_a_failure() {
         let mut engine = open(&mut bring(&[(path, text.as_bytes())]).0).unwrap();
         started(&mut engine);
         // A link has the gaps too.
-        let link = path.ends_with(".yml").then(|| engine.share(true, true).unwrap());
+        let link =
+            path.ends_with(".yml").then(|| engine.share(ShareAs::Link, SharedData::Generated).unwrap());
         start(&mut engine, 1, None, link);
         listen(&mut engine, |heard| heard.answers.contains_key(&1)).answers[&1].clone().unwrap()
     };

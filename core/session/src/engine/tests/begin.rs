@@ -71,7 +71,7 @@ fn shown(engine: &mut Engine) -> String {
 fn an_opened_world_waits_and_then_runs_as_the_scenario_does_anywhere() {
     let text = "vitrine 1\ntitle \"A master fails\"\nseed 7\nexpect formed within 30s\ncluster> SET color blue\nexpect ok\n\
                 after 2s crash A1\nexpect role A2 master within 15s\nrun for 2s\nexpect keys A1 5\n";
-    let mut engine = Engine::open(text, true).unwrap();
+    let mut engine = Engine::open_paused(text).unwrap();
     assert_eq!(engine.boot().opened, "From a scenario: A master fails, seed 0x00000007, 2\u{a0}actions.");
     for _ in 0..10 {
         assert!(!engine.advance(&|| 0.0, 1.0));
@@ -110,7 +110,7 @@ fn a_shared_run_is_the_same_to_the_last_byte_wherever_it_is_opened() {
     let link = shared(&mut engine, true).unwrap();
     let hash = engine.world().hash();
     for given in [format!("https://example.org/vitrine/{link}"), link, shared(&mut engine, false).unwrap()] {
-        let mut other = Engine::open(&given, true).unwrap();
+        let mut other = Engine::open_paused(&given).unwrap();
         assert!(other.boot().opened.contains("seed 0x00000005, "), "{}", other.boot().opened);
         played(&mut other);
         assert_eq!(other.world().hash(), hash);
@@ -127,14 +127,14 @@ fn a_shared_run_is_the_same_to_the_last_byte_wherever_it_is_opened() {
 
 #[test]
 fn open_and_share_errors_have_a_message() {
-    let refused = |text: &str| Engine::open(text, true).err().expect(text).to_string();
+    let refused = |text: &str| Engine::open_paused(text).err().expect(text).to_string();
     assert!(refused("#s=AQ").contains("is incomplete or was changed"), "{}", refused("#s=AQ"));
     assert!(refused("#s=\u{1f600}").contains("this is not a valid link"), "{}", refused("#s=\u{1f600}"));
     assert!(refused(&format!("#s={}", "A".repeat(70_000))).contains("too many for a link"));
     assert!(refused("").contains("vitrine 2"));
     assert!(refused("vitrine 1\nkill A9\n").contains("line 2, column 6: there is no node `A9`"));
     let other = "vitrine 1\nengine 0123456789abcdef\nseed 1\n";
-    assert!(Engine::open(other, true).unwrap().boot().opened.contains("Another version of the engine"));
+    assert!(Engine::open_paused(other).unwrap().boot().opened.contains("Another version of the engine"));
 
     let engine = formed(6);
     let images = engine.world().durable_images();
@@ -155,7 +155,7 @@ fn open_and_share_errors_have_a_message() {
 
 #[test]
 fn a_node_keeps_its_new_address_after_a_reload() {
-    let mut engine = Engine::open("vitrine 1\nkill B1\nreaddress B1 10.244.0.7\nstart B1\n", false).unwrap();
+    let mut engine = Engine::open("vitrine 1\nkill B1\nreaddress B1 10.244.0.7\nstart B1\n").unwrap();
     run_until(&mut engine, "B1 has moved", |engine| {
         engine.world().node_of_address("10.244.0.7", 7002) == Some(1)
     });
@@ -165,7 +165,7 @@ fn a_node_keeps_its_new_address_after_a_reload() {
 
 #[test]
 fn a_master_and_a_replica_with_a_password_are_up_and_come_back_after_a_reload() {
-    let mut engine = Engine::open(MASTER_AND_REPLICA, false).unwrap();
+    let mut engine = Engine::open(MASTER_AND_REPLICA).unwrap();
     started(&mut engine);
     let linked = |engine: &mut Engine| {
         let nodes = engine.state().cluster.nodes;
@@ -219,7 +219,7 @@ fn a_version_in_a_stored_file_moves_to_the_header_and_follows_later_changes() {
 /// Outside a cluster no node reports its role, so the lanes derive it from the link and the current state.
 #[test]
 fn a_replica_without_a_cluster_has_a_replicas_lane() {
-    let mut engine = Engine::open(MASTER_AND_REPLICA, false).unwrap();
+    let mut engine = Engine::open(MASTER_AND_REPLICA).unwrap();
     started(&mut engine);
     let (mut states, mut wall_ms) = (vec![None; 2], 0.0);
     let mut until = |engine: &mut Engine, wanted: [LaneState; 2]| {
@@ -322,7 +322,7 @@ fn a_workload_has_its_row_and_its_lines_in_the_charts() {
 #[test]
 fn a_world_whose_only_node_is_refused_has_started() {
     let text = "vitrine 1\nseed 1\nnodes A1\nconf A1 <<END\nport nowhere\nEND\n";
-    let mut engine = Engine::open(text, false).unwrap();
+    let mut engine = Engine::open(text).unwrap();
     until_started(&mut engine);
     assert_eq!(engine.state().cluster.nodes[0].process, vitrine_protocol::model::Process::Stopped);
 }
@@ -364,7 +364,7 @@ fn what_the_first_release_stored_opens_as_a_file() {
 fn a_spare_node_does_not_block_readiness() {
     let text = "vitrine 1\nseed 7\nnodes A1 B1 C1 D1\nconf all add <<END\ncluster-enabled yes\nappendonly yes\nEND\n\
                 shard A1\nshard B1\nshard C1\n";
-    let mut engine = Engine::open(text, false).unwrap();
+    let mut engine = Engine::open(text).unwrap();
     until_started(&mut engine);
     let cluster = engine.state().cluster;
     assert!(cluster.ok && engine.now_us() < 30_000_000, "after {} us", engine.now_us());
@@ -375,7 +375,7 @@ fn a_spare_node_does_not_block_readiness() {
 fn a_hash_mismatch_from_another_version_is_not_a_failure() {
     for (head, fails) in [("", true), ("engine 0123456789abcdef\n", false)] {
         let text = format!("vitrine 1\n{head}nodes A1\nrun for 1s\nexpect hash 0123456789abcdef\n");
-        let mut engine = Engine::open(&text, true).unwrap();
+        let mut engine = Engine::open_paused(&text).unwrap();
         engine.handle(ToEngine::RunUntil { id: 0, until_us: 2_000_000, relative: false });
         while engine.advance(&|| 0.0, 1.0) {}
         let said = shown(&mut engine);
@@ -390,7 +390,7 @@ fn a_hash_mismatch_from_another_version_is_not_a_failure() {
 #[test]
 fn print_shows_its_value_in_the_terminal() {
     let mut engine =
-        Engine::open("vitrine 1\nnodes A1\nafter 1s A1> SET k v\nprint reply\nprint keys A1", true).unwrap();
+        Engine::open_paused("vitrine 1\nnodes A1\nafter 1s A1> SET k v\nprint reply\nprint keys A1").unwrap();
     played(&mut engine);
     engine.release(u64::MAX);
     let shown = format!("{:?}", engine.take_out());
@@ -407,7 +407,7 @@ fn a_stored_node_that_refused_its_own_aof_starts_again() {
     use crate::storage::records::{Meta, Stored};
     let text = "vitrine 1\nmodel 2\nnodes A1 B1\nconf all add \"appendonly yes\"\nafter 1s A1> HSET cart f v\n\
         A1> HPEXPIRE cart 99999999 FIELDS 1 f\nafter 2s restart B1 as redis-7.2\nafter 2s restart A1\nrun for 40s";
-    let mut engine = Engine::open(text, true).unwrap();
+    let mut engine = Engine::open_paused(text).unwrap();
     played(&mut engine);
     holds(&mut engine, "process A1 ended");
     let meta = Meta { seed: "1".into(), runs: 0, wall_us: "0".into(), cut_us: 0.0, setup: engine.head() };

@@ -1,5 +1,6 @@
 //! Real JavaScript with real client libraries in the engine's world. The runner is the page's, in Node.js.
 use crate::code;
+use crate::engine::begin::{ShareAs, SharedData};
 use crate::engine::testing::{COUNTER, app_output, formed, line, played, run_for, run_until, start};
 use crate::engine::{Engine, Flow};
 use vitrine_core::sim::app::AppState;
@@ -13,14 +14,17 @@ fn a_minute_of_fifty_calls_a_second_plays_again_from_its_file_and_from_its_link(
     let engine = played(60);
     let ledger = engine.world().ledger_counts().unwrap();
     assert!(ledger.safe + ledger.at_risk + ledger.lost > 2_400, "{ledger:?}");
-    let (_, outcome) = Scenario::parse(&engine.share(false, false).unwrap()).unwrap().run(u64::MAX).unwrap();
+    let (_, outcome) = Scenario::parse(&engine.share(ShareAs::Text, SharedData::Original).unwrap())
+        .unwrap()
+        .run(u64::MAX)
+        .unwrap();
     assert!(outcome.is_ok(), "what the client sent is played: {outcome:?}");
 
     code::ask_first();
     code::allow(COUNTER);
-    let link = engine.share(true, false).unwrap();
+    let link = engine.share(ShareAs::Link, SharedData::Original).unwrap();
     assert!(link.len() < 2_000, "what it sent and printed has no room in a link, so the code runs again");
-    let mut again = Engine::open(&link, true).unwrap();
+    let mut again = Engine::open_paused(&link).unwrap();
     again.handle(ToEngine::RunUntil { id: 0, until_us: engine.now_us(), relative: false });
     while again.advance(&|| 0.0, 1.0) {}
     assert_eq!((again.world().hash(), app_output(&again)), (engine.world().hash(), app_output(&engine)));
@@ -132,7 +136,7 @@ fn identical_calls_are_distinguished_across_a_failover() {
 #[test]
 fn localhost_is_the_first_node_with_that_port() {
     let text = "vitrine 1\nsentinels S1 S2 S3 of mymaster quorum 2\n";
-    let mut engine = Engine::open(text, true).unwrap();
+    let mut engine = Engine::open_paused(text).unwrap();
     run_for(&mut engine, 1);
     let code = r#"const Redis = require("ioredis");
         for (const port of [6379, 26379, 6380]) {
@@ -159,7 +163,7 @@ fn a_turn_at_the_last_instant_of_a_run_is_waited_for() {
     run_for(&mut engine, 1);
     let bare = Scenario::of(engine.world()).unwrap().without_recordings();
     code::answer_late();
-    let mut again = Engine::open(&bare.to_text(), true).unwrap();
+    let mut again = Engine::open_paused(&bare.to_text()).unwrap();
     again.handle(ToEngine::RunUntil { id: 0, until_us: engine.now_us(), relative: false });
     while again.fast_forwards() {
         again.advance_in_background();

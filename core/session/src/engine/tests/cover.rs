@@ -153,7 +153,7 @@ fn scripts_get_the_same_answers_with_and_without_a_cover() {
         assert_eq!(out.len(), 7);
         out
     };
-    assert_eq!(answers(covered(SINGLE)), answers(Engine::open(SINGLE, true).unwrap()));
+    assert_eq!(answers(covered(SINGLE)), answers(Engine::open_paused(SINGLE).unwrap()));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //! Files are reopened as dropped files are, so their kind has to be recognized too.
 
 use crate::engine::Engine;
-use crate::engine::begin::{hash_of, player};
+use crate::engine::begin::{ShareAs, SharedData, hash_of, player};
 use crate::engine::lesson::result::record::{Entry, Move, Record};
 use crate::engine::testing::{ask, bring, formed, line, open, pass, until_started};
 use crate::storage::backup::{self, Export};
@@ -44,7 +44,7 @@ const AWKWARD: [&str; 9] = [
 ];
 
 fn started(setup: &str) -> Engine {
-    let mut engine = Engine::open(setup, false).unwrap();
+    let mut engine = Engine::open(setup).unwrap();
     until_started(&mut engine);
     pass(&mut engine, 2_000_000);
     engine
@@ -141,9 +141,14 @@ fn every_export_of_a_random_run_opens_again() {
             }
         }
 
-        let scenario = dropped("run.vitrine", &engine.share(false, false).unwrap(), PageFile::Scenario);
+        let scenario = dropped(
+            "run.vitrine",
+            &engine.share(ShareAs::Text, SharedData::Original).unwrap(),
+            PageFile::Scenario,
+        );
         assert_eq!(replayed_hash(&scenario), expected_hash, "seed {seed}");
-        let link = format!("https://example.com/{}", engine.share(true, false).unwrap());
+        let link =
+            format!("https://example.com/{}", engine.share(ShareAs::Link, SharedData::Original).unwrap());
         assert_eq!(replayed_hash(&dropped("link.txt", &link, PageFile::Link)), expected_hash, "seed {seed}");
 
         let lesson = dropped("lesson.md", &engine.write_lesson(false).unwrap(), PageFile::Lesson);
@@ -288,15 +293,15 @@ fn a_scenario_opens_up_to_its_limit_and_is_not_saved_beyond() {
     for _ in 0..33 {
         echo(&mut engine, 1_000_000);
     }
-    let room = TEXT_LEN_MAX - engine.share(false, false).unwrap().len();
+    let room = TEXT_LEN_MAX - engine.share(ShareAs::Text, SharedData::Original).unwrap().len();
     echo(&mut engine, room - 200);
 
-    let text = engine.share(false, false).unwrap();
+    let text = engine.share(ShareAs::Text, SharedData::Original).unwrap();
     assert!(TEXT_LEN_MAX - text.len() < 200, "{}", text.len());
     assert_eq!(replayed_hash(&dropped("run.vitrine", &text, PageFile::Scenario)), hash(&mut engine));
 
     echo(&mut engine, 200);
-    let refusal = engine.share(false, false).unwrap_err().to_string();
+    let refusal = engine.share(ShareAs::Text, SharedData::Original).unwrap_err().to_string();
     assert!(refusal.contains("Nothing was saved") && refusal.contains("Save the cluster"), "{refusal}");
 }
 
@@ -349,7 +354,7 @@ fn server_with_noise(len: usize) -> Engine {
 fn a_link_opens_up_to_its_limit() {
     let largest = reopens_up_to_limit(
         200_000,
-        |len| server_with_noise(len).share(true, false),
+        |len| server_with_noise(len).share(ShareAs::Link, SharedData::Original),
         |link, len| assert_eq!(replayed_hash(link), hash(&mut server_with_noise(len))),
     );
     assert!(largest > 60_000, "{largest}");
@@ -360,8 +365,8 @@ fn a_link_with_a_line_too_long_to_read_is_not_made() {
     // Each of these bytes is quoted as four characters, and all of them compress into a short link.
     let mut engine = started(ONE_SERVER);
     run(&mut engine, &format!("SET zeros \"{}\"", r"\x00".repeat(600_000)));
-    for is_link in [true, false] {
-        let refusal = engine.share(is_link, false).unwrap_err().to_string();
+    for form in [ShareAs::Link, ShareAs::Text] {
+        let refusal = engine.share(form, SharedData::Original).unwrap_err().to_string();
         assert!(refusal.contains("a line can have at most"), "{refusal}");
     }
 }

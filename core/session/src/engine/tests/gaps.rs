@@ -27,8 +27,8 @@ fn gaps_survive_storage_links_and_changes_of_their_node() {
     let mut engine = imported();
     let gaps = engine.world().gaps();
     assert!(gaps.has_guessed_settings && gaps.texts().concat().contains("tuning.conf"), "{gaps:?}");
-    for (link, generated) in [(false, false), (true, true)] {
-        let shared = Engine::open(&engine.share(link, generated).unwrap(), true).unwrap();
+    for (form, data) in [(ShareAs::Text, SharedData::Original), (ShareAs::Link, SharedData::Generated)] {
+        let shared = Engine::open_paused(&engine.share(form, data).unwrap()).unwrap();
         assert_eq!(shared.world().gaps(), gaps);
     }
     for change in ["write-conf db1 \"port 7001\"", "remove-node db1"] {

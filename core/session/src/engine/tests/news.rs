@@ -32,7 +32,7 @@ fn next_covers_a_failover_in_a_few_stops_and_last_reverses_them() {
 
 #[test]
 fn next_says_when_nothing_comes_but_waits_for_the_end_of_a_fault() {
-    let mut engine = Engine::open("vitrine 1\nnodes A1\n", false).unwrap();
+    let mut engine = Engine::open("vitrine 1\nnodes A1\n").unwrap();
     pass(&mut engine, 1_000_000);
     let before_us = engine.now_us();
     line(&mut engine, "next").unwrap();

@@ -1,11 +1,12 @@
 //! Tutorials in the terminal: prompts, the shell, and the replay of what they did.
 
 use crate::engine::Engine;
+use crate::engine::begin::{ShareAs, SharedData};
 use crate::engine::testing::{formed, pass, run_until, until_started, whole};
 use vitrine_protocol::{FromWorker, INTERRUPT, TermKind};
 
 pub(super) fn single() -> Engine {
-    let mut engine = Engine::open("vitrine 2\nnode A1 port 6379\n", false).unwrap();
+    let mut engine = Engine::open("vitrine 2\nnode A1 port 6379\n").unwrap();
     until_started(&mut engine);
     engine
 }
@@ -160,7 +161,7 @@ fn links_and_rewinds_replay_what_was_pasted() {
     assert_eq!(paste(engine, "sleep 7\n127.0.0.1:6380> GET kiwis"), "\"3\"");
     let hash = engine.world().hash();
 
-    let other = &mut Engine::open(&engine.share(true, false).unwrap(), false).unwrap();
+    let other = &mut Engine::open(&engine.share(ShareAs::Link, SharedData::Original).unwrap()).unwrap();
     run_until(other, "the link has played", |other| other.world().hash() == hash);
     says(other, "cat r.conf", "replicaof");
 

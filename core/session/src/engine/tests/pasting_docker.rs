@@ -2,6 +2,7 @@
 
 use super::pasting::{paste, says, single, works};
 use crate::engine::Engine;
+use crate::engine::begin::{ShareAs, SharedData};
 use crate::engine::testing::{formed, pass, run_until, whole};
 
 #[test]
@@ -173,7 +174,7 @@ fn a_link_has_the_containers_and_a_rewind_removes_them() {
     works(engine, "docker run -d --name shop -p 6400:6379 redis\nredis-cli -p 6400 SET figs 1");
     let hash = engine.world().hash();
 
-    let other = &mut Engine::open(&engine.share(true, false).unwrap(), false).unwrap();
+    let other = &mut Engine::open(&engine.share(ShareAs::Link, SharedData::Original).unwrap()).unwrap();
     run_until(other, "the link has played", |other| other.world().hash() == hash);
     says(other, "docker restart shop\nredis-cli -p 6400 GET figs", "\"1\"");
 

@@ -100,7 +100,7 @@ fn a_call_that_needs_time_starts_a_shared_run_unless_the_script_paused_it() {
     let mut paused = shared();
     paused.handle_script(ToEngine::SetPlaying { id: 2, playing: false });
     assert_eq!(call(&mut paused, ping(1)), None);
-    assert_eq!(call(&mut Engine::open(SINGLE, true).unwrap(), ToEngine::Ready { id: 1 }), None);
+    assert_eq!(call(&mut Engine::open_paused(SINGLE).unwrap(), ToEngine::Ready { id: 1 }), None);
 }
 
 #[test]

@@ -34,7 +34,7 @@ fn why(engine: &Engine, index: NodeId) -> String {
 #[test]
 fn startup_lasts_until_the_pods_are_ready_however_slow_they_are() {
     let slow = PODS.replace("periodSeconds: 2", "initialDelaySeconds: 30");
-    let mut engine = Engine::open(&slow, false).unwrap();
+    let mut engine = Engine::open(&slow).unwrap();
     while engine.now_us() < 70_000_000 && engine.advance(&|| 0.0, 0.0) {}
     assert_eq!(engine.phase(), Phase::Starting { what: "Starting the pods: 2 of 3 ready".into() });
     until_started(&mut engine);
@@ -113,7 +113,7 @@ fn a_pending_pod_is_explained_marked_and_no_fault() {
 
 #[test]
 fn why_names_the_container_that_crashes() {
-    let mut engine = Engine::open(&PODS.replace("--appendonly yes", "--appendonly maybe"), false).unwrap();
+    let mut engine = Engine::open(&PODS.replace("--appendonly yes", "--appendonly maybe")).unwrap();
     run_for(&mut engine, 20);
     let answer = why(&engine, 0);
     assert!(answer.contains("container redis of its pod cache-0 exited with code 1"), "{answer}");

@@ -172,8 +172,8 @@ fn rehearsed() -> Engine {
 #[test]
 fn a_rehearsal_plays_the_same_elsewhere() {
     let engine = rehearsed();
-    for link in [false, true] {
-        let mut again = Engine::open(&engine.share(link, false).unwrap(), true).unwrap();
+    for form in [ShareAs::Text, ShareAs::Link] {
+        let mut again = Engine::open_paused(&engine.share(form, SharedData::Original).unwrap()).unwrap();
         again.handle(ToEngine::RunUntil { id: 0, until_us: engine.now_us(), relative: false });
         run_until(&mut again, "it is played", |again| !again.has_script());
         assert_eq!(again.world().hash(), engine.world().hash());
@@ -183,7 +183,7 @@ fn a_rehearsal_plays_the_same_elsewhere() {
 #[test]
 fn with_generated_data_nothing_secret_is_in_a_rehearsal() {
     let engine = rehearsed();
-    let text = engine.share(false, true).unwrap();
+    let text = engine.share(ShareAs::Text, SharedData::Generated).unwrap();
     let scenario = Scenario::parse(&text).unwrap();
     let mut begun = scenario.world().unwrap();
     let files: Vec<u8> =

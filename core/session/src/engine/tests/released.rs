@@ -48,7 +48,7 @@ fn the_run_of_each_release_plays_to_its_end_and_takes_commands() {
         std::fs::read_dir(CORPUS).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
     let mut ends_us = std::collections::BTreeMap::new();
     for release in names.filter_map(|name| name.strip_suffix("-run.vitrine").map(str::to_owned)) {
-        let mut engine = Engine::open(&read(format!("{release}-run.vitrine")), true).unwrap();
+        let mut engine = Engine::open_paused(&read(format!("{release}-run.vitrine"))).unwrap();
         engine.handle(ToEngine::RunUntil { id: 0, until_us: 100_000_000, relative: false });
         while engine.advance(&|| 0.0, 1.0) {}
         let said = shown(&mut engine, 0);

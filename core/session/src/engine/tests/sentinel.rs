@@ -9,7 +9,7 @@ const SECOND: u64 = 1_000_000;
 fn watched() -> Engine {
     let text =
         "vitrine 1\nsentinels S1 S2 S3 of mymaster quorum 2\nconf replica2 add \"replica-priority 10\"\n";
-    let mut engine = Engine::open(text, true).unwrap();
+    let mut engine = Engine::open_paused(text).unwrap();
     pass(&mut engine, 12 * SECOND);
     engine
 }

@@ -28,7 +28,7 @@ fn assert_says(text: &str, parts: &[&str]) {
 }
 
 fn loaded_pods(scenario: &str) -> Engine {
-    let mut engine = Engine::open(scenario, false).unwrap();
+    let mut engine = Engine::open(scenario).unwrap();
     until_started(&mut engine);
     after(&mut engine, "workload shop reads 0% rate 40", 15);
     engine

@@ -8,7 +8,7 @@
 
 use super::journal::acts;
 use super::record::{Entry, Move, Record, ResultLinkError};
-use crate::engine::begin::OpenError;
+use crate::engine::begin::{OpenError, ShareAs, SharedData};
 use crate::engine::lesson::step::StepRun;
 use crate::engine::lesson::{LessonPhase, LessonRun};
 use crate::engine::pace::EVENTS_PER_BATCH;
@@ -114,7 +114,7 @@ impl Replay {
             }
             if self.entries.is_empty() || self.verdict.differs {
                 self.close_step();
-                self.verdict.run = self.engine.share(true, false).ok();
+                self.verdict.run = self.engine.share(ShareAs::Link, SharedData::Original).ok();
                 return Some(Ok(std::mem::take(&mut self.verdict)));
             }
             self.verdict.differs = self.advance().is_none();
