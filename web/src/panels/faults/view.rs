@@ -67,10 +67,12 @@ fn active(props: &Props) -> Html {
     let faults = &props.cluster.faults;
     let run = |line: String| props.act.reform(move |_: MouseEvent| Act::Line(line.clone()));
     let row = |fault: &ActiveFault| {
-        // Omit what a power loss does to the disk, because it would read as a claim that writes were lost.
         let is_power_loss = fault.line.starts_with("crash ");
-        let text = fault.text.split_once("; ").filter(|_| is_power_loss).map_or(&*fault.text, |it| it.0);
-        let title = partition(&fault.sides).unwrap_or_else(|| text.to_owned());
+        let title = match fault.nodes[..] {
+            // Omit what it does to the disk, because that would read as a claim that writes were lost.
+            [node] if is_power_loss => format!("{} lost power", props.cluster.nodes[usize::from(node)].name),
+            _ => partition(&fault.sides).unwrap_or_else(|| fault.text.clone()),
+        };
         let word = match fault.undo.split(' ').next() {
             _ if is_power_loss => "Restore power",
             _ if !fault.sides.is_empty() => HEAL_PARTITION,
