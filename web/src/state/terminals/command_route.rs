@@ -3,7 +3,7 @@
 //! For example, a `GET` that A1 redirects to B1 has two *stops*, and ends with B1's reply. The route is
 //! parsed from the terminal's output, so the diagram never shows more than the terminal does.
 
-use vitrine_core::sim::terminal::SENTINELS_NAME;
+use vitrine_core::sim::terminal::{PROVIDER_NAMES, SENTINELS_NAME};
 use vitrine_protocol::shared::error_codes::error_code;
 use vitrine_protocol::shared::secrets::masked;
 use vitrine_protocol::{TermEntry, TermKind};
@@ -147,7 +147,7 @@ fn beginning(line: &str) -> String {
 
 /// Extracts the address from `-> The Sentinels name 10.0.0.2:6379 as the master`.
 fn named_master(text: &str) -> Option<&str> {
-    text.strip_prefix(SENTINELS_NAME)?.split(' ').next()
+    text.strip_prefix(SENTINELS_NAME).or(text.strip_prefix(PROVIDER_NAMES))?.split(' ').next()
 }
 
 /// Extracts the slot and the next address from `-> Redirected to slot [5798] located at 10.0.0.2:7002`. There
@@ -192,6 +192,14 @@ mod tests {
     fn a_command_that_follows_the_sentinels_never_went_to_the_old_master() {
         let mut route = None;
         let turn = entry(TermKind::Redirect, "-> The Sentinels name 10.0.0.3:6379 as the master", None);
+        follow(&mut route, &[typed("10.0.0.1:6379>", "GET a"), turn]);
+        assert_eq!(route.unwrap().stops, [Stop::at("10.0.0.3:6379")]);
+    }
+
+    #[test]
+    fn a_command_that_follows_a_provider_never_went_to_the_old_primary() {
+        let mut route = None;
+        let turn = entry(TermKind::Redirect, "-> The provider names 10.0.0.3:6379 as the master", None);
         follow(&mut route, &[typed("10.0.0.1:6379>", "GET a"), turn]);
         assert_eq!(route.unwrap().stops, [Stop::at("10.0.0.3:6379")]);
     }

@@ -56,6 +56,9 @@ pub const REDIRECTED: &str = "-> Redirected";
 /// How the line starts that reports a switch to the Sentinels' master. Its address follows.
 #[doc(hidden)]
 pub const SENTINELS_NAME: &str = "-> The Sentinels name ";
+/// The same for the primary of a managed service.
+#[doc(hidden)]
+pub const PROVIDER_NAMES: &str = "-> The provider names ";
 
 /// The reply timeout, in microseconds. Blocking commands have none.
 pub const COMMAND_TIMEOUT_US: u64 = 1_000_000;
@@ -341,7 +344,7 @@ impl Terminal {
             (self.ip, self.port) = master;
             io.disconnect();
             self.forget_connection();
-            let start = if io.net.aliases.is_empty() { SENTINELS_NAME } else { "-> The provider names " };
+            let start = if io.net.aliases.is_empty() { SENTINELS_NAME } else { PROVIDER_NAMES };
             let text = format!("{start}{} as the master", self.address());
             self.print(io.now_us(), TermKind::Redirect, text);
         }
