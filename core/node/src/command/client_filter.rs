@@ -58,6 +58,13 @@ impl Criterion<'_> {
     }
 }
 
+/// What a list of IDs does to an earlier one.
+#[derive(PartialEq)]
+enum RepeatedIds {
+    Replace,
+    Extend,
+}
+
 pub(super) struct Filter<'a> {
     /// Each criterion, and whether it is negated (`NOT-`).
     criteria: Vec<(Criterion<'a>, bool)>,
@@ -84,7 +91,7 @@ impl<'a> Filter<'a> {
             if name == "id" && is_extended {
                 let count = values.iter().take_while(|value| parse_i64(value).is_some()).count();
                 let ids: Result<_, _> = values[..count].iter().map(|value| client_id(value)).collect();
-                filter.add(Criterion::Ids(ids?), is_negated, true);
+                filter.add(Criterion::Ids(ids?), is_negated, RepeatedIds::Extend);
                 rest = &values[count..];
                 continue;
             }
@@ -93,7 +100,7 @@ impl<'a> Filter<'a> {
             match option.as_str() {
                 "skipme" if value.eq_ignore_ascii_case(b"yes") => filter.skipped = Some(exec.client),
                 "skipme" if value.eq_ignore_ascii_case(b"no") => filter.skipped = None,
-                _ => filter.add(criterion(exec, name, is_negated, value)?, is_negated, false),
+                _ => filter.add(criterion(exec, name, is_negated, value)?, is_negated, RepeatedIds::Replace),
             }
             rest = tail;
         }
@@ -101,14 +108,16 @@ impl<'a> Filter<'a> {
     }
 
     /// A repeated filter replaces the earlier one, except that lists of IDs can add up.
-    fn add(&mut self, new: Criterion<'a>, is_negated: bool, adds_ids: bool) {
+    fn add(&mut self, new: Criterion<'a>, is_negated: bool, repeated: RepeatedIds) {
         let kind = core::mem::discriminant(&new);
         let same = self
             .criteria
             .iter_mut()
             .find(|old| core::mem::discriminant(&old.0) == kind && old.1 == is_negated);
         match (same, new) {
-            (Some((Criterion::Ids(old), _)), Criterion::Ids(more)) if adds_ids => old.extend(more),
+            (Some((Criterion::Ids(old), _)), Criterion::Ids(more)) if repeated == RepeatedIds::Extend => {
+                old.extend(more)
+            }
             (Some(old), new) => old.0 = new,
             (None, new) => self.criteria.push((new, is_negated)),
         }

@@ -27,9 +27,9 @@ pub(crate) const HANDLERS: Handlers = &[
     ("hlen", hlen),
     ("hstrlen", hstrlen),
     ("hexists", hexists),
-    ("hkeys", |exec| hgetall(exec, true, false)),
-    ("hvals", |exec| hgetall(exec, false, true)),
-    ("hgetall", |exec| hgetall(exec, true, true)),
+    ("hkeys", |exec| hgetall(exec, Listed::Fields)),
+    ("hvals", |exec| hgetall(exec, Listed::Values)),
+    ("hgetall", |exec| hgetall(exec, Listed::Both)),
     ("hincrby", hincrby),
     ("hincrbyfloat", hincrbyfloat),
     ("hrandfield", hrandfield),
@@ -190,9 +190,17 @@ fn hexists(exec: &mut Exec<'_>) -> Done {
     Ok(())
 }
 
-/// HGETALL, HKEYS (only `fields`) and HVALS (only `values`).
-fn hgetall(exec: &mut Exec<'_>, fields: bool, values: bool) -> Done {
-    let both = fields && values;
+/// The parts of a hash that a reply lists.
+#[derive(PartialEq)]
+enum Listed {
+    Fields,
+    Values,
+    Both,
+}
+
+/// HGETALL, HKEYS and HVALS.
+fn hgetall(exec: &mut Exec<'_>, listed: Listed) -> Done {
+    let both = listed == Listed::Both;
     let live = exec.live_fields(exec.args[1]);
     let reply = &mut *exec.reply;
     let Some(hash) = exec.node.read_as::<Hash>(exec.db, exec.args[1], exec.client)?.map(|hash| live.of(hash))
@@ -211,10 +219,10 @@ fn hgetall(exec: &mut Exec<'_>, fields: bool, values: bool) -> Done {
         reply.array(hash.len());
     }
     for (field, value) in hash.iter() {
-        if fields {
+        if listed != Listed::Values {
             reply_value(reply, field);
         }
-        if values {
+        if listed != Listed::Fields {
             reply_value(reply, value);
         }
     }

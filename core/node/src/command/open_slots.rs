@@ -73,7 +73,7 @@ fn flushslot(exec: &mut Exec<'_>) -> Done {
         4 => return Err(Error::SYNTAX),
         _ => return Err(super::bad_subcommand(exec)),
     };
-    delete_keys(exec, [slot], lazily, true)
+    delete_keys(exec, [slot], Deletion { lazily, notifies: true })
 }
 
 /// `TRIMSLOTS RANGES count first last [first last …]`. Redis 8 writes it to the AOF after slots have migrated
@@ -91,7 +91,7 @@ fn trimslots(exec: &mut Exec<'_>) -> Done {
     if let Some(slot) = slots.iter().find(|&slot| owned.contains(slot) && !exec.must_obey()) {
         return Err(Error::new(format!("the slot {slot} is served by this node")));
     }
-    delete_keys(exec, slots.iter(), true, false)
+    delete_keys(exec, slots.iter(), Deletion { lazily: true, notifies: false })
 }
 
 /// Parses the pairs `first last` from argument `from` on. As in Redis 8, they must not overlap.
@@ -112,16 +112,17 @@ pub(super) fn distinct_ranges(exec: &Exec<'_>, from: usize) -> Result<SlotSet, E
     Ok(slots)
 }
 
-fn delete_keys(
-    exec: &mut Exec<'_>,
-    slots: impl IntoIterator<Item = u16>,
+struct Deletion {
     lazily: bool,
+    /// Whether each key causes a `del` keyspace event.
     notifies: bool,
-) -> Done {
+}
+
+fn delete_keys(exec: &mut Exec<'_>, slots: impl IntoIterator<Item = u16>, deletion: Deletion) -> Done {
     for (db, key) in exec.node.keys_of_slots(slots) {
-        exec.node.remove_as(db, &key, lazily);
+        exec.node.remove_as(db, &key, deletion.lazily);
         exec.modified_in(db, &key);
-        if notifies {
+        if deletion.notifies {
             exec.node.notify_keyspace_event(notify::GENERIC, "del", &key, db);
         }
         exec.dirty(1);

@@ -8,7 +8,7 @@
 use super::{Handlers, bad_subcommand, help};
 use crate::exec::{Done, Error, Exec};
 use crate::persist::rdb::functions;
-use crate::script::{Call, flags};
+use crate::script::{Call, LibraryOptions, flags};
 use crate::store::glob::matches;
 use crate::store::num::parse_i64;
 use crate::version::Behavior;
@@ -189,7 +189,7 @@ fn function_load(exec: &mut Exec<'_>) -> Done {
     }
 
     let is_obeyed = exec.must_obey();
-    let name = exec.node.load_library(code, replace, !is_obeyed)?;
+    let name = exec.node.load_library(code, LibraryOptions { replace, from_client: !is_obeyed })?;
     exec.dirty(1);
     exec.reply.bulk(&name);
     Ok(())

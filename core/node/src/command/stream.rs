@@ -42,23 +42,33 @@ fn parse_u64(text: &[u8]) -> Option<u64> {
     Some(if text.starts_with(b"-") { number.wrapping_neg() } else { number })
 }
 
-/// Parses an ID, `<ms>-<seq>`. `default_seq` is the default sequence number, `strict` rejects `-` and `+`,
-/// and `may_be_auto` accepts `<ms>-*`. The returned flag is false for that last form.
-fn parse(arg: &[u8], default_seq: u64, strict: bool, may_be_auto: bool) -> Option<(Id, bool)> {
+/// The forms of an ID that a command accepts.
+#[derive(PartialEq)]
+enum IdSyntax {
+    /// Only `<ms>` and `<ms>-<seq>`.
+    Strict,
+    /// Also `-` and `+`.
+    WithMinMax,
+    /// Also `<ms>-*`.
+    WithAutoSeq,
+}
+
+/// Parses an ID. `default_seq` is the default sequence number. The returned flag is false for `<ms>-*`.
+fn parse(arg: &[u8], default_seq: u64, syntax: IdSyntax) -> Option<(Id, bool)> {
     if arg.len() > ID_LEN_MAX {
         return None;
     }
     let text = printed(arg, arg.len());
     match text {
-        b"-" if !strict => return Some((Id::MIN, true)),
-        b"+" if !strict => return Some((Id::MAX, true)),
+        b"-" if syntax == IdSyntax::WithMinMax => return Some((Id::MIN, true)),
+        b"+" if syntax == IdSyntax::WithMinMax => return Some((Id::MAX, true)),
         _ => {}
     }
 
     let mut parts = text.splitn(2, |&byte| byte == b'-');
     let ms = parse_u64(parts.next()?)?;
     let seq = parts.next();
-    let auto = may_be_auto && seq == Some(b"*");
+    let auto = syntax == IdSyntax::WithAutoSeq && seq == Some(b"*");
     let seq = match seq {
         _ if auto => 0,
         Some(seq) => parse_u64(seq)?,
@@ -74,7 +84,7 @@ const INVALID_ID: Error = Error::fixed("Invalid stream ID specified as stream co
 /// # Errors
 /// The ID is invalid.
 pub(super) fn entry_id(arg: &[u8]) -> Result<Id, Error> {
-    parse(arg, 0, true, false).map(|(id, _)| id).ok_or(INVALID_ID)
+    parse(arg, 0, IdSyntax::Strict).map(|(id, _)| id).ok_or(INVALID_ID)
 }
 
 /// Parses each argument as an ID.
@@ -94,7 +104,7 @@ pub(super) fn entry_ids(args: &[&[u8]]) -> Result<Vec<Id>, Error> {
 /// # Errors
 /// The ID is invalid.
 pub(super) fn any_id(arg: &[u8]) -> Result<Id, Error> {
-    parse(arg, 0, false, false).map(|(id, _)| id).ok_or(INVALID_ID)
+    parse(arg, 0, IdSyntax::WithMinMax).map(|(id, _)| id).ok_or(INVALID_ID)
 }
 
 /// Parses a bound of a range. A leading `(` makes it exclusive (`streamParseIntervalIDOrReply`).
@@ -104,8 +114,8 @@ pub(super) fn any_id(arg: &[u8]) -> Result<Id, Error> {
 pub(super) fn bound(arg: &[u8], end: bool) -> Result<Id, Error> {
     let default_seq = if end { u64::MAX } else { 0 };
     let is_exclusive = arg.len() > 1 && arg[0] == b'(';
-    let (id, _) =
-        parse(&arg[usize::from(is_exclusive)..], default_seq, is_exclusive, false).ok_or(INVALID_ID)?;
+    let syntax = if is_exclusive { IdSyntax::Strict } else { IdSyntax::WithMinMax };
+    let (id, _) = parse(&arg[usize::from(is_exclusive)..], default_seq, syntax).ok_or(INVALID_ID)?;
     match (is_exclusive, end) {
         (false, _) => Ok(id),
         (true, false) => id.next().ok_or(Error::fixed("invalid start ID for the interval")),
@@ -213,7 +223,7 @@ impl<'a> AddOrTrimOptions<'a> {
                 options.idempotence = Some(Idempotence::parse(given, options.idempotence.is_some())?);
                 at += values;
             } else if xadd {
-                options.id = Some(parse(exec.args[at], 0, true, true).ok_or(INVALID_ID)?);
+                options.id = Some(parse(exec.args[at], 0, IdSyntax::WithAutoSeq).ok_or(INVALID_ID)?);
                 if options.idempotence.is_some() && !exec.must_obey() {
                     return Err(Error::fixed(
                         "syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs",

@@ -334,7 +334,7 @@ fn serve(exec: &mut Exec<'_>, request: &ReadArgs<'_>, key: &[u8], after: Id, his
     let last_id = group.last_id;
     let entries_read = group.entries_read;
     exec.node.bulk(Bulk::Entry, pending.len());
-    for (id, nack, last_id) in &pending {
+    for PendingEntry { id, nack, last_id } in &pending {
         let last_id =
             if version.has(Behavior::ManagesPendingReferences) { previous_last_id } else { *last_id };
         propagate_claim(exec, group_name, key, id.text().as_bytes(), nack, last_id);
@@ -349,14 +349,21 @@ fn serve(exec: &mut Exec<'_>, request: &ReadArgs<'_>, key: &[u8], after: Id, his
     Ok(())
 }
 
+/// An entry that a delivery has made pending.
+struct PendingEntry {
+    id: Id,
+    nack: Nack,
+    /// The group's last ID at that moment.
+    last_id: Id,
+}
+
 /// A delivery of entries to a consumer.
 struct Delivery<'a> {
     version: Version,
     now_ms: i64,
     owner: Str,
     reply: &'a mut Reply,
-    /// Each entry that became pending: its ID, its state, and the group's last ID at that moment.
-    pending: Vec<(Id, Nack, Id)>,
+    pending: Vec<PendingEntry>,
 }
 
 impl Delivery<'_> {
@@ -412,7 +419,7 @@ impl Delivery<'_> {
     fn assign(&mut self, group: &mut Group, id: Id, count: u64) {
         let nack = Nack { time_ms: self.now_ms, count, owner: self.owner.clone() };
         group.assign(id, nack.clone());
-        self.pending.push((id, nack, group.last_id));
+        self.pending.push(PendingEntry { id, nack, last_id: group.last_id });
     }
 }
 

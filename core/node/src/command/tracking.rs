@@ -58,8 +58,8 @@ fn tracking(exec: &mut Exec<'_>) -> Done {
     match exec.args[2].to_ascii_lowercase().as_slice() {
         b"off" => exec.node.end_tracking(exec.client),
         b"on" => {
-            wanted.mode =
-                mode(current_tracking(exec).as_ref(), broadcasts, opts_in, opts_out, !prefixes.is_empty())?;
+            let has_prefixes = !prefixes.is_empty();
+            wanted.mode = mode(current_tracking(exec).as_ref(), broadcasts, opts_in, opts_out, has_prefixes)?;
             if broadcasts {
                 let existing = current_tracking(exec).map(|tracking| tracking.prefixes).unwrap_or_default();
                 check_prefixes(&existing, &prefixes)?;

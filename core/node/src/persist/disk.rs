@@ -147,8 +147,15 @@ impl Outbox {
 #[derive(Clone, Debug)]
 pub struct Sequence<T> {
     steps: VecDeque<(T, DiskRequest)>,
-    /// The operation in flight: its ID, its label, and the bytes that it appends (0 for other operations).
-    current: Option<(OpId, T, u64)>,
+    current: Option<StepInFlight<T>>,
+}
+
+#[derive(Clone, Debug)]
+struct StepInFlight<T> {
+    op: OpId,
+    label: T,
+    /// The number of bytes that it appends; 0 for other operations.
+    len: u64,
 }
 
 impl<T> Sequence<T> {
@@ -163,7 +170,7 @@ impl<T> Sequence<T> {
         debug_assert!(self.current.is_none(), "a step starts after the previous one has ended");
         self.current = self.steps.pop_front().map(|(label, request)| {
             let len = if let DiskRequest::Append { bytes, .. } = &request { bytes.len() as u64 } else { 0 };
-            (out.disk(request), label, len)
+            StepInFlight { op: out.disk(request), label, len }
         });
     }
 
@@ -174,7 +181,7 @@ impl<T> Sequence<T> {
 
     /// Whether an operation is the one that this sequence waits for.
     pub fn owns(&self, op: OpId) -> bool {
-        self.current.as_ref().is_some_and(|(current, ..)| *current == op)
+        self.current.as_ref().is_some_and(|current| current.op == op)
     }
 
     /// Handles a disk result. Returns `None` if `op` is not this sequence's, or if steps remain. The first
@@ -185,7 +192,7 @@ impl<T> Sequence<T> {
         result: &DiskResult,
         out: &mut Outbox,
     ) -> Option<Result<(), (T, DiskError)>> {
-        let (_, label, len) = self.current.take_if(|(current, ..)| *current == op)?;
+        let StepInFlight { label, len, .. } = self.current.take_if(|current| current.op == op)?;
         let error = match result {
             Err(error) => Some(*error),
             Ok(DiskReply::Written(written)) if *written < len => Some(DiskError::NoSpace),

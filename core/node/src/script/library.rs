@@ -77,6 +77,12 @@ impl Libraries {
     }
 }
 
+pub(crate) struct LibraryOptions {
+    /// Whether it may replace a library of the same name.
+    pub replace: bool,
+    pub from_client: bool,
+}
+
 /// What FUNCTION RESTORE does with existing libraries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Policy {
@@ -188,12 +194,8 @@ impl Node {
     ///
     /// # Errors
     /// The text of the error reply; nothing has changed.
-    pub(crate) fn load_library(
-        &mut self,
-        code: &[u8],
-        replace: bool,
-        from_client: bool,
-    ) -> Result<Vec<u8>, Error> {
+    pub(crate) fn load_library(&mut self, code: &[u8], options: LibraryOptions) -> Result<Vec<u8>, Error> {
+        let LibraryOptions { replace, from_client } = options;
         let (name, text) = metadata(code)?;
         if self.scripts.libraries.by_name.contains_key(&name) && !replace {
             return Err(Error::quoting("Library '", &name, "' already exists"));
@@ -226,7 +228,8 @@ impl Node {
     /// # Errors
     /// It failed to load. The message names the library and the reason.
     pub(crate) fn load_stored_library(&mut self, code: &[u8], origin: &RdbOrigin) -> Result<(), String> {
-        let Err(error) = self.load_library(code, true, false) else { return Ok(()) };
+        let options = LibraryOptions { replace: true, from_client: false };
+        let Err(error) = self.load_library(code, options) else { return Ok(()) };
         let why = String::from_utf8_lossy(&error.0).replace(char::is_control, " ");
         // Earlier versions of Vitrine kept such a library and saved it again. Their files must still open.
         if origin.server_version.as_deref() != Some(REDIS_VERSION) {
@@ -267,7 +270,8 @@ impl Node {
             self.scripts.flush_libraries();
         }
         for code in codes {
-            let loaded = self.load_library(&code, policy == Policy::Replace, from_client);
+            let options = LibraryOptions { replace: policy == Policy::Replace, from_client };
+            let loaded = self.load_library(&code, options);
             if let Err(error) = loaded {
                 // Unlike FUNCTION LOAD, RESTORE reports a name that is taken without quotes.
                 let libraries = &self.scripts.libraries.by_name;

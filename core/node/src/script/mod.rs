@@ -16,7 +16,7 @@ use crate::node::client::OwnedArgs;
 use crate::version::{Behavior, Version};
 use engine::Engine;
 use library::Libraries;
-pub(crate) use library::Policy;
+pub(crate) use library::{LibraryOptions, Policy};
 pub(crate) use run::{Call, Running};
 use sha1::{Digest, Sha1};
 use vitrine_collections::OrdMap;

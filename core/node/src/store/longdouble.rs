@@ -44,7 +44,7 @@ pub enum LongDouble {
 impl LongDouble {
     /// An integer; every one fits exactly.
     pub fn from_i64(value: i64) -> LongDouble {
-        round(value < 0, &Big::from(u128::from(value.unsigned_abs())), 0, false)
+        round(value < 0, &Big::from(u128::from(value.unsigned_abs())), 0, Remainder::Zero)
     }
 
     /// Parses a whole string (`string2ld`, util.c 7.0.15). It rejects whitespace, NaN, overflow, underflow to
@@ -65,7 +65,8 @@ impl LongDouble {
                 return Some(LongDouble::Finite { negative, mantissa: 0, exponent: 0 });
             }
             Number::Hex { mantissa, sticky, exponent, negative } => {
-                round(negative, &Big::from(u128::from(mantissa)), exponent, sticky)
+                let remainder = if sticky { Remainder::NonZero } else { Remainder::Zero };
+                round(negative, &Big::from(u128::from(mantissa)), exponent, remainder)
             }
             Number::Decimal { text, .. } => parse_decimal(text),
         };
@@ -182,7 +183,7 @@ impl std::ops::Add for LongDouble {
                 if sum == 0 {
                     return Finite { negative: false, mantissa: 0, exponent: 0 };
                 }
-                round(high_negative, &Big::from(sum), high_exponent - 62, false)
+                round(high_negative, &Big::from(sum), high_exponent - 62, Remainder::Zero)
             }
         }
     }
@@ -239,7 +240,7 @@ fn parse_decimal(text: &str) -> LongDouble {
     }
     if exponent >= 0 {
         numerator.mul_pow10(exponent as u32);
-        return round(negative, &numerator, 0, false);
+        return round(negative, &numerator, 0, Remainder::Zero);
     }
 
     let mut denominator = Big::from(1);
@@ -252,11 +253,19 @@ fn parse_decimal(text: &str) -> LongDouble {
         denominator.shift_left(shift.unsigned_abs() as usize);
     }
     let (quotient, exact) = numerator.divide(denominator);
-    round(negative, &Big::from(quotient), -shift as i32, !exact)
+    let remainder = if exact { Remainder::Zero } else { Remainder::NonZero };
+    round(negative, &Big::from(quotient), -shift as i32, remainder)
 }
 
-/// Rounds value × 2^exponent to 64 bits. `sticky` means that the exact value is slightly larger.
-fn round(negative: bool, value: &Big, exponent: i32, sticky: bool) -> LongDouble {
+/// What an exact value has below the last bit that was computed: the *sticky bit* of IEEE 754 arithmetic.
+#[derive(PartialEq)]
+enum Remainder {
+    Zero,
+    NonZero,
+}
+
+/// Rounds value × 2^exponent to 64 bits.
+fn round(negative: bool, value: &Big, exponent: i32, remainder: Remainder) -> LongDouble {
     let bits = value.bits();
     if bits == 0 {
         return LongDouble::Finite { negative, mantissa: 0, exponent: 0 };
@@ -269,7 +278,7 @@ fn round(negative: bool, value: &Big, exponent: i32, sticky: bool) -> LongDouble
         let dropped_bits = bits - 64;
         let kept = value.bits_from(dropped_bits);
         let half = value.bit(dropped_bits - 1);
-        let has_lower_bits = sticky || value.any_below(dropped_bits - 1);
+        let has_lower_bits = remainder == Remainder::NonZero || value.any_below(dropped_bits - 1);
         let rounds_up = half && (has_lower_bits || kept & 1 == 1);
         let exponent = exponent + dropped_bits as i32;
         match kept.checked_add(u64::from(rounds_up)) {

@@ -163,6 +163,14 @@ enum LoadStage {
     Failed,
 }
 
+#[derive(PartialEq)]
+enum LoadMode {
+    /// See [`Loader::start`].
+    Startup,
+    /// See [`Loader::rdb_file`].
+    RdbFile,
+}
+
 /// Reads a node's RDB file or append-only files, and returns their keys and commands one by one.
 #[derive(Clone)]
 pub struct Loader {
@@ -212,7 +220,7 @@ impl Loader {
         out: &mut Outbox,
     ) -> Loader {
         let op = out.disk(DiskRequest::List { path: config.appenddirname.as_str().into() });
-        Loader::new(now, config, limits, is_master, true, LoadStage::List(op))
+        Loader::new(now, config, limits, is_master, LoadMode::Startup, LoadStage::List(op))
     }
 
     /// Starts loading one RDB file: one that came from a master, or for DEBUG RELOAD. A bad file does not end
@@ -239,7 +247,7 @@ impl Loader {
         out: &mut Outbox,
     ) -> Loader {
         let op = out.disk(DiskRequest::Stat { path: path.into() });
-        Loader::new(now, config, limits, drop_expired, false, LoadStage::StatRdb(op, path.into()))
+        Loader::new(now, config, limits, drop_expired, LoadMode::RdbFile, LoadStage::StatRdb(op, path.into()))
     }
 
     fn new(
@@ -247,14 +255,14 @@ impl Loader {
         config: Rc<VersionedConfig>,
         limits: Limits,
         drop_expired: bool,
-        is_startup: bool,
+        mode: LoadMode,
         stage: LoadStage,
     ) -> Loader {
         Loader {
             config,
             limits,
             drop_expired,
-            is_startup,
+            is_startup: mode == LoadMode::Startup,
             stage,
             names: None,
             manifest: Manifest::default(),
