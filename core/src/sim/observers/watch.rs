@@ -46,7 +46,9 @@ impl Watch {
     fn configure_node(&self, node: &mut Node) {
         node.observe(self.on());
         node.tell_only_notes(self.checker.is_none());
-        node.make_notes(self.ledger.is_some(), self.ledger.as_deref().is_some_and(Ledger::wants_values));
+        let wants_notes = self.ledger.is_some();
+        let wants_values = self.ledger.as_deref().is_some_and(Ledger::wants_values);
+        node.make_notes(wants_notes, wants_values);
     }
 
     fn plant_in(&self, process: &mut Process) {

@@ -54,7 +54,7 @@ pub fn unconfirmed_losses(world: &World) -> u64 {
     for batch in reader.batches() {
         if matches!(batch.status, Status::Lost | Status::AtRisk(Risk::Stranded)) && batch.is_acknowledged {
             for write in reader.writes(&batch) {
-                let sender = write.request.map(|(client, ..)| client);
+                let sender = write.request.map(|request| request.client);
                 let waits = waiting
                     .iter()
                     .any(|&(client, since_us)| Some(client) == sender && write.at_us >= since_us);

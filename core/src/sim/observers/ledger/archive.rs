@@ -16,6 +16,14 @@ pub const LOSSES_MAX: usize = 256;
 /// The maximum number of writes that an archived loss lists individually.
 pub(super) const LISTED_MAX: usize = 32;
 
+/// A write that an archived loss lists individually.
+#[derive(Clone, Debug)]
+pub(super) struct ListedWrite {
+    pub line: LineId,
+    pub write: Write,
+    pub detail: Detail,
+}
+
 /// An archived loss: writes that were lost together, and that no file or stream can restore.
 #[derive(Clone, Debug)]
 pub(super) struct Gone {
@@ -29,7 +37,7 @@ pub(super) struct Gone {
     pub count: u64,
     pub first_us: u64,
     pub last_us: u64,
-    pub listed: Vec<(LineId, Write, Detail)>,
+    pub listed: Vec<ListedWrite>,
 }
 
 impl Gone {

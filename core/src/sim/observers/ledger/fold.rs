@@ -18,7 +18,7 @@
 //! A write's *route* is its position plus the later migrations (*hops*) of its key. Folding must not change
 //! it.
 
-use super::archive::{Archive, Gone, LISTED_MAX, LOSSES_MAX};
+use super::archive::{Archive, Gone, LISTED_MAX, LOSSES_MAX, ListedWrite};
 use super::cause::{CauseKind, Found};
 use super::follow::Known;
 use super::holding::{Holding, KeyId, LineId, Pos};
@@ -43,15 +43,40 @@ const KEPT_EVENTS: usize = 128;
 /// The indexes of the holdings that contain a position.
 type Holders = Rc<[u32]>;
 
-/// What the writes at one anchor have in common: their holders, whether they were made in a cluster, and,
-/// if they are lost, their line and the kind and time of the cause.
-type AnchorKey = (Holders, bool, Option<(LineId, CauseKind, u64)>);
+/// What the writes at one anchor have in common.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct AnchorKey {
+    holders: Holders,
+    /// Whether they were made in a cluster.
+    clustered: bool,
+    loss: Option<LossKey>,
+}
 
-/// The positions of a route's hops, and [`Route::settled`].
-type RouteKey = (Vec<Pos>, bool);
+/// The line of lost writes, and the kind and time of the cause.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct LossKey {
+    line: LineId,
+    kind: CauseKind,
+    at_us: u64,
+}
+
+/// What the writes at the anchor of a migrated key have in common.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct MovedAnchorKey {
+    anchor: AnchorKey,
+    key: KeyId,
+    route: RouteKey,
+}
+
+/// The parts of a [`Route`] that folding must preserve.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct RouteKey {
+    hops: Vec<Pos>,
+    settled: bool,
+}
 
 fn route_key(route: &Route) -> RouteKey {
-    (route.hops.iter().map(|hop| hop.pos).collect(), route.settled)
+    RouteKey { hops: route.hops.iter().map(|hop| hop.pos).collect(), settled: route.settled }
 }
 
 /// The writes of a line, as one count for each key at each anchor.
@@ -111,7 +136,7 @@ struct Fold<'a> {
     anchors: OrdMap<AnchorKey, Pos>,
     /// Separate anchors for writes whose route would change at the usual anchor, because their key has
     /// migrated.
-    anchors_of_moved: OrdMap<(AnchorKey, KeyId, RouteKey), Pos>,
+    anchors_of_moved: OrdMap<MovedAnchorKey, Pos>,
     folded: Folded,
 }
 
@@ -119,7 +144,7 @@ impl<'a> Fold<'a> {
     fn new(ledger: &'a Ledger, procs: &'a [Process]) -> Fold<'a> {
         let survey = Survey::new(ledger, procs);
         let mut holdings: Vec<Holding> =
-            survey.datasets.iter().map(|(.., holding)| holding.clone()).collect();
+            survey.datasets.iter().map(|dataset| dataset.holding.clone()).collect();
         holdings.extend(ledger.nodes.iter().flat_map(Known::holdings_at_rest));
         holdings.extend(ledger.shipped.values().map(|(_, holding)| holding.clone()));
         holdings.extend(ledger.transfers.values().flat_map(super::transfers::Transfer::holdings));
@@ -203,18 +228,24 @@ impl<'a> Fold<'a> {
                 last.first_us = last.first_us.min(at_us);
                 last.last_us = last.last_us.max(at_us);
                 let detail = detail.filter(|_| last.listed.len() < LISTED_MAX);
-                last.listed.extend(detail.map(|detail| (line, *write, detail.clone())));
+                last.listed.extend(detail.map(|detail| ListedWrite {
+                    line,
+                    write: *write,
+                    detail: detail.clone(),
+                }));
             }
             return;
         }
 
         // Count any other write at an anchor that leaves its route unchanged.
-        let loss = lost_cause.map(|Found { cause, .. }| (line, cause.kind, cause.at_us));
-        let anchor_key = (self.holders(route.pos), ledger.lines.all[line].clustered, loss);
+        let loss =
+            lost_cause.map(|Found { cause, .. }| LossKey { line, kind: cause.kind, at_us: cause.at_us });
+        let anchor_key =
+            AnchorKey { holders: self.holders(route.pos), clustered: ledger.lines.all[line].clustered, loss };
         let mut anchor = *self.anchors.entry(anchor_key.clone()).or_insert(route.pos);
         if route_key(&ledger.moves.route(anchor, write.key)) != route_key(&route) {
-            anchor =
-                *self.anchors_of_moved.entry((anchor_key, write.key, route_key(&route))).or_insert(route.pos);
+            let moved = MovedAnchorKey { anchor: anchor_key, key: write.key, route: route_key(&route) };
+            anchor = *self.anchors_of_moved.entry(moved).or_insert(route.pos);
         }
 
         if let Some(found) = lost_cause {
@@ -229,9 +260,8 @@ impl<'a> Fold<'a> {
     /// records its anchor.
     fn retire_lines(&mut self) {
         let ledger = self.survey.ledger;
-        let held = self.anchors.iter().rev().filter(|((holders, ..), _)| !holders.is_empty());
-        let anchors: OrdMap<Holders, Pos> =
-            held.map(|((holders, ..), &pos)| (holders.clone(), pos)).collect();
+        let held = self.anchors.iter().rev().filter(|(key, _)| !key.holders.is_empty());
+        let anchors: OrdMap<Holders, Pos> = held.map(|(key, &pos)| (key.holders.clone(), pos)).collect();
 
         for line in ledger.lines.of_streams() {
             let of_line = &ledger.lines.all[line];

@@ -119,6 +119,13 @@ const TRIM_PERIOD_US: u64 = 1_000_000;
 /// A key that MIGRATE has sent: its current and former names, and the changes that its source had.
 type Shipment = (OrdSet<KeyId>, Holding);
 
+/// A node's memory, or what its files would restore.
+struct Dataset {
+    node: NodeId,
+    kind: Holds,
+    holding: Holding,
+}
+
 /// Tracks the replies on a client's connection, to detect when each write is acknowledged.
 #[derive(Clone, Debug, Default)]
 struct Replies {
@@ -251,19 +258,20 @@ impl Ledger {
     }
 
     /// Returns all non-empty datasets, by node and kind.
-    fn datasets(&self, procs: &[Process]) -> Vec<(NodeId, Holds, Holding)> {
+    fn datasets(&self, procs: &[Process]) -> Vec<Dataset> {
         let mut all = Vec::new();
         if self.lines.in_use().all(|line| self.lines.all[line].blocks.is_empty()) {
             return all;
         }
         for (node, (known, process)) in NodeId::all().zip(self.nodes.iter().zip(procs)) {
-            all.push((node, Holds::Memory, known.memory.clone()));
+            all.push(Dataset { node, kind: Holds::Memory, holding: known.memory.clone() });
             // What a restart would load after a kill (`Cache`), and after a power loss (`Durable`).
             for (kind, view) in [(Holds::Cache, View::Cache), (Holds::Durable, View::Durable)] {
-                all.extend(known.files.restorable(&process.disk, view).map(|holding| (node, kind, holding)));
+                let restorable = known.files.restorable(&process.disk, view);
+                all.extend(restorable.map(|holding| Dataset { node, kind, holding }));
             }
         }
-        all.retain(|(.., holding)| !holding.is_empty());
+        all.retain(|dataset| !dataset.holding.is_empty());
         all
     }
 
@@ -284,7 +292,7 @@ impl Ledger {
         // Keep details only beyond the point that the slowest dataset on each line has reached.
         let datasets = self.datasets(procs);
         let mut floors: OrdMap<LineId, i64> = OrdMap::new();
-        for (.., holding) in &datasets {
+        for Dataset { holding, .. } in &datasets {
             for span in holding.spans().iter().filter(|span| holding.reach(span.line) == Some(span.up_to)) {
                 let floor = floors.entry(span.line).or_insert(span.up_to);
                 *floor = span.up_to.min(*floor);
@@ -298,7 +306,7 @@ impl Ledger {
             let in_transfer = self.transfers.values().flat_map(transfers::Transfer::holdings);
             // Data *at rest* is in no dataset but may still reach one, such as a snapshot sent to a replica.
             let at_rest = self.nodes.iter().flat_map(Known::holdings_at_rest).chain(in_transfer);
-            for holding in at_rest.chain(datasets.into_iter().map(|(.., holding)| holding)) {
+            for holding in at_rest.chain(datasets.into_iter().map(|dataset| dataset.holding)) {
                 borders.extend(holding.borders());
             }
             let pending = self.replies.values().flat_map(Replies::places);

@@ -80,10 +80,20 @@ impl Batch<'_> {
 #[non_exhaustive]
 pub struct Single<'a> {
     pub at_us: u64,
-    /// Its client, command and first key, until every node has it on disk.
-    pub request: Option<(u32, &'static str, &'a [u8])>,
+    /// Known until every node has the write on disk.
+    pub request: Option<Request<'a>>,
     /// Whether the next WAIT reported enough replicas; `None` if none has returned.
     pub wait: Option<bool>,
+}
+
+/// The command that made a write.
+#[doc(hidden)]
+#[derive(Clone, Copy)]
+pub struct Request<'a> {
+    pub client: u32,
+    pub command: &'static str,
+    /// The command's first key; empty if it has none.
+    pub key: &'a [u8],
 }
 
 /// A promotion, or a loss of data on one node.
@@ -220,10 +230,11 @@ impl<'a> Reader<'a> {
         };
         let single = |index: usize| Single {
             at_us: block.writes[index].at_us,
-            request: block
-                .details
-                .get(index)
-                .map(|detail: &'a Detail| (detail.client, detail.command, &*detail.key)),
+            request: block.details.get(index).map(|detail: &'a Detail| Request {
+                client: detail.client,
+                command: detail.command,
+                key: &detail.key,
+            }),
             wait: block.waits.get(index),
         };
         range.clone().filter(belongs).map(single).collect()

@@ -10,6 +10,7 @@
 //! So [`World::ledger_counts`] and [`World::ledger_ribbon`] are fast enough to call many times a second.
 //! Old losses are summarized in the *archive*.
 
+use super::archive::ListedWrite;
 use super::cause::{Cause, Found};
 use super::holding::LineId;
 use super::lines::{Block, Detail, Write};
@@ -302,7 +303,7 @@ impl Watch {
 
         let archived = survey.ledger.archive.gone.iter().rev().filter(|_| wanted(Status::Lost));
         let archived = archived.flat_map(|gone| gone.listed.iter().rev().map(move |listed| (gone, listed)));
-        let archived = archived.map(|(gone, (line, write, detail))| Entry {
+        let archived = archived.map(|(gone, ListedWrite { line, write, detail })| Entry {
             write: write_view(hosts, clients, &survey, *line, (write, detail)),
             status: Status::Lost,
             owner: gone.owner.map(|owner| survey.name(owner)),
@@ -439,7 +440,7 @@ fn add_archived(
     let unfolded = losses.len();
     for gone in &survey.ledger.archive.gone {
         let node = survey.name(gone.node);
-        let view = |(line, write, detail): &(LineId, Write, Detail)| {
+        let view = |ListedWrite { line, write, detail }: &ListedWrite| {
             write_view(hosts, clients, survey, *line, (write, detail))
         };
         let writes = gone.listed.iter().take(listed_max).map(view);

@@ -158,11 +158,18 @@ impl Ledger {
     }
 }
 
+/// A block that has lost writes, with the times of the first and the last of them.
+struct BlockLoss<'a> {
+    line: LineId,
+    block: &'a Block,
+    first_us: u64,
+    last_us: u64,
+}
+
 /// The verdicts at one instant.
 pub(crate) struct Verdicts<'a> {
     survey: Survey<'a>,
-    /// The blocks that have lost writes, each with the times of its first and last lost write.
-    losses: Vec<(LineId, &'a Block, u64, u64)>,
+    losses: Vec<BlockLoss<'a>>,
 }
 
 impl Watch {
@@ -175,7 +182,8 @@ impl Watch {
             let times = lost.map(|group| (group.first.at_us, group.last_us));
             let (first_us, last_us) = times.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))?;
             // A merged entry also counts earlier writes, whose times are unknown.
-            Some((line, block, if block.details.is_empty() { 0 } else { first_us }, last_us))
+            let first_us = if block.details.is_empty() { 0 } else { first_us };
+            Some(BlockLoss { line, block, first_us, last_us })
         };
         let losses = survey.blocks().filter_map(with_loss).collect();
         Some(Verdicts { survey, losses })
@@ -202,8 +210,7 @@ impl Verdicts<'_> {
 
     /// Returns disjoint time ranges that cover the execution of all lost writes.
     pub fn times_of_losses(&self) -> Vec<(u64, u64)> {
-        let mut times: Vec<_> =
-            self.losses.iter().map(|&(.., first_us, last_us)| (first_us, last_us)).collect();
+        let mut times: Vec<_> = self.losses.iter().map(|loss| (loss.first_us, loss.last_us)).collect();
         times.extend(self.survey.ledger.archive.gone.iter().map(|gone| (gone.first_us, gone.last_us)));
         times.sort_unstable();
         times.dedup_by(|later, kept| {
@@ -218,14 +225,14 @@ impl Verdicts<'_> {
 
     /// Returns a client's lost writes, except those that were merged into counts.
     pub fn lost_of(&self, client: u32) -> impl Iterator<Item = WriteRef> {
-        let own = self.losses.iter().flat_map(move |&(line, block, ..)| {
+        let own = self.losses.iter().flat_map(move |&BlockLoss { line, block, .. }| {
             let listed = block.writes.iter().zip(&block.details);
             let own = listed.filter(move |(write, detail)| detail.client == client && write.count > 0);
             own.map(move |(write, _)| WriteRef::of(line, write))
         });
         let archived = self.survey.ledger.archive.gone.iter().flat_map(|gone| &gone.listed);
-        let archived = archived.filter(move |(.., detail)| detail.client == client);
-        let archived = archived.map(|(line, write, _)| WriteRef::of(*line, write));
+        let archived = archived.filter(move |listed| listed.detail.client == client);
+        let archived = archived.map(|listed| WriteRef::of(listed.line, &listed.write));
         archived.chain(own.filter(|write| self.status(*write) == Status::Lost))
     }
 }

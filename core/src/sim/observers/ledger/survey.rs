@@ -12,11 +12,11 @@
 //! block caches its groups until a border in it, a slot or a key moves.
 
 use super::cause::Found;
-use super::holding::{Holding, KeyId, LineId, Pos};
+use super::holding::{KeyId, LineId, Pos};
 use super::lines::{Block, Group, Write};
 use super::moves::Route;
 use super::owners::{Owners, Serving, masters};
-use super::{Holds, Ledger, Risk, Status};
+use super::{Dataset, Holds, Ledger, Risk, Status};
 use crate::sim::machines::trace::TraceHash;
 use crate::sim::model::ids::NodeId;
 use crate::sim::processes::named_masters;
@@ -26,14 +26,27 @@ use std::cell::{OnceCell, RefCell};
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet};
 
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct PieceId {
+    line: LineId,
+    /// An index into `Survey::borders`.
+    next_border: usize,
+}
+
+/// The parts of a hop that a verdict depends on.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct HopKey {
+    piece: PieceId,
+    arrives: bool,
+}
+
 /// All that a verdict depends on.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct VerdictKey {
-    piece: (LineId, usize),
+    piece: PieceId,
     /// The index in `Owners::sets` of the masters that serve the key's slot.
     slots: usize,
-    /// The piece of each hop, and whether the key arrives there.
-    hops: SmallVec<[((LineId, usize), bool); 2]>,
+    hops: SmallVec<[HopKey; 2]>,
     /// The key was gone before its slot moved, so the write cannot be lost.
     settled: bool,
     /// The key, if a damaged file has changed its value in some dataset.
@@ -53,7 +66,7 @@ pub(super) struct Verdict {
 pub(super) struct Survey<'a> {
     pub ledger: &'a Ledger,
     pub procs: &'a [Process],
-    pub datasets: Vec<(NodeId, Holds, Holding)>,
+    pub datasets: Vec<Dataset>,
     /// For each line, the datasets that have a part of it.
     holders: OrdMap<LineId, OrdSet<usize>>,
     /// Sorted. Each is the end of a piece.
@@ -75,7 +88,7 @@ impl<'a> Survey<'a> {
         let mut borders: Vec<Pos> = ledger.past.borders.iter().copied().collect();
         let mut holders = OrdMap::<_, OrdSet<_>>::new();
         let mut spoiled = OrdSet::<KeyId>::new();
-        for (number, (.., holding)) in datasets.iter().enumerate() {
+        for (number, Dataset { holding, .. }) in datasets.iter().enumerate() {
             borders.extend(holding.borders());
             spoiled.extend(holding.spoiled.iter().flat_map(|spoiled| &spoiled.keys));
             for span in holding.spans() {
@@ -108,15 +121,15 @@ impl<'a> Survey<'a> {
         survey
     }
 
-    /// Identifies the piece that contains a position: its line, and the index of the next border.
-    fn piece(&self, pos: Pos) -> (LineId, usize) {
-        (pos.line, self.borders.partition_point(|&border| border < pos))
+    /// Identifies the piece that contains a position.
+    fn piece(&self, pos: Pos) -> PieceId {
+        PieceId { line: pos.line, next_border: self.borders.partition_point(|&border| border < pos) }
     }
 
     /// Extends the stamp with the borders between two positions of a line.
     fn stamp_with_borders(&self, line: LineId, first: i64, last: i64) -> TraceHash {
         let mut stamp = self.stamp;
-        let [first, last] = [first, last].map(|at| self.piece(Pos { line, at }).1);
+        let [first, last] = [first, last].map(|at| self.piece(Pos { line, at }).next_border);
         stamp.word((last - first) as u64);
         self.borders[first..last].iter().for_each(|border| stamp.word(border.at as u64));
         stamp
@@ -130,7 +143,11 @@ impl<'a> Survey<'a> {
         VerdictKey {
             piece: self.piece(route.pos),
             slots: self.owners.set_of(route.key.slot()),
-            hops: route.hops.iter().map(|hop| (self.piece(hop.pos), hop.arrives)).collect(),
+            hops: route
+                .hops
+                .iter()
+                .map(|hop| HopKey { piece: self.piece(hop.pos), arrives: hop.arrives })
+                .collect(),
             settled: route.settled,
             spoiled: self.spoiled.get(&route.key).copied(),
         }
@@ -191,8 +208,8 @@ impl<'a> Survey<'a> {
             lines.filter_map(|line| self.holders.get(&line)).flatten().copied().collect();
         let datasets = holders.into_iter().map(|number| &self.datasets[number]);
         let held: Vec<(NodeId, Holds)> = datasets
-            .filter(|(.., holding)| route.is_in(holding))
-            .map(|&(node, kind, _)| (node, kind))
+            .filter(|dataset| route.is_in(&dataset.holding))
+            .map(|dataset| (dataset.node, dataset.kind))
             .collect();
 
         let owner = self.owner(route, &held);

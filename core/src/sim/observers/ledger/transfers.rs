@@ -55,15 +55,23 @@ pub(super) struct Transfer {
     incomplete_key: Option<KeyId>,
     /// The positions of the commands that the target has refused.
     refused: Holding,
-    /// The streamed writes that have not arrived, oldest first. Each has the number of its last command in
-    /// the stream, its key, and a holding with only its own position.
-    stream: VecDeque<(u64, KeyId, Holding)>,
+    /// The streamed writes that have not arrived, oldest first.
+    stream: VecDeque<StreamedWrite>,
+}
+
+#[derive(Clone, Debug)]
+struct StreamedWrite {
+    /// The number of its last command in the stream.
+    last_command: u64,
+    key: KeyId,
+    /// Contains only its own position.
+    holding: Holding,
 }
 
 impl Transfer {
     /// Returns the holdings that later hops may bring. The ledger must not merge writes across their bounds.
     pub fn holdings(&self) -> impl Iterator<Item = Holding> {
-        std::iter::once(self.snapshot.clone()).chain(self.stream.iter().map(|(.., write)| write.clone()))
+        std::iter::once(self.snapshot.clone()).chain(self.stream.iter().map(|write| write.holding.clone()))
     }
 }
 
@@ -101,9 +109,13 @@ impl Ledger {
 
         // On the source: a new write has entered the stream (step 2 of the example).
         if !progress.arrives {
-            let mut write = Holding::default();
-            write.add(span);
-            return transfer.stream.push_back((progress.commands, key, write));
+            let mut holding = Holding::default();
+            holding.add(span);
+            return transfer.stream.push_back(StreamedWrite {
+                last_command: progress.commands,
+                key,
+                holding,
+            });
         }
 
         // On the target: a command of the stream has arrived (step 4). Those of the snapshot have the number 0.
@@ -153,9 +165,9 @@ impl Ledger {
     /// Records a hop at `pos` for each queued write whose commands have all arrived, up to `last_command`.
     fn stream_arrived(&mut self, job: &str, last_command: u64, pos: Pos) {
         let Some(transfer) = self.transfers.get_mut(job) else { return };
-        let arrived_count = transfer.stream.partition_point(|(number, ..)| *number <= last_command);
-        for (_, key, write) in transfer.stream.drain(..arrived_count) {
-            self.moves.hop(key, Hop { pos, arrives: true }, &write);
+        let arrived_count = transfer.stream.partition_point(|write| write.last_command <= last_command);
+        for write in transfer.stream.drain(..arrived_count) {
+            self.moves.hop(write.key, Hop { pos, arrives: true }, &write.holding);
         }
     }
 

@@ -182,7 +182,7 @@ impl Watch {
         }
 
         for gone in survey.ledger.archive.gone.iter().filter(|gone| gone.last_us >= since_us) {
-            let of_others = gone.listed.iter().filter(|(.., detail)| detail.client != client);
+            let of_others = gone.listed.iter().filter(|listed| listed.detail.client != client);
             count += gone.count.saturating_sub(of_others.count() as u64);
         }
         count

@@ -124,7 +124,7 @@ pub fn fill(column: &mut Column, writes: &Sequence, nodes: &[NodeId]) {
     let request =
         writes.get(column.writes.start).and_then(|(_, write)| write?.request).filter(|_| column.count() == 1);
     column.key =
-        request.map(|(_, command, key)| if key.is_empty() { command.to_uppercase() } else { legible(key) });
+        request.map(|it| if it.key.is_empty() { it.command.to_uppercase() } else { legible(it.key) });
 
     column.cells = vec![Cell::default(); nodes.len()];
     for (batch, count, [waited, confirmed]) in writes.parts(&column.writes) {

@@ -10,7 +10,7 @@ use super::sequence::{STRANDED, Sequence};
 use crate::preview::legible;
 use std::ops::Range;
 use vitrine_core::config::{AppendFsync, Config};
-use vitrine_core::sim::ledger::reader::{Batch, DataEvent, DataEventKind};
+use vitrine_core::sim::ledger::reader::{Batch, DataEvent, DataEventKind, Request};
 use vitrine_core::sim::ledger::{CauseKind, Holds, Risk, Status};
 use vitrine_core::sim::{Life, world::World};
 use vitrine_data::NodeId;
@@ -193,8 +193,10 @@ pub fn story(world: &World, writes: &Sequence, nodes: &[NodeId], range: &Range<u
     let subject = match write.map(|write| write.request) {
         None => amount(count, "older write", "older writes"),
         _ if count > 1 => format!("{} writes from {time} on", thousands(count)),
-        Some(Some((_, command, []))) => format!("{} on {writer} at {time}", command.to_uppercase()),
-        Some(Some((_, command, key))) => {
+        Some(Some(Request { command, key: [], .. })) => {
+            format!("{} on {writer} at {time}", command.to_uppercase())
+        }
+        Some(Some(Request { command, key, .. })) => {
             format!("{} {} on {writer} at {time}", command.to_uppercase(), legible(key))
         }
         Some(None) => format!("A write on {writer} at {time}"),
