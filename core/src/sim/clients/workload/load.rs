@@ -91,6 +91,14 @@ pub(super) enum Timer {
     Listen(u16),
 }
 
+/// Ordered by deadline, and then by the order of scheduling.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct ScheduledTimer {
+    at_us: u64,
+    sequence: u64,
+    timer: Timer,
+}
+
 /// The timeout of an operation, or of a client's request for a map.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Expiry {
@@ -121,8 +129,8 @@ pub(crate) struct Load {
     pub(super) free_conns: Vec<u32>,
     pub(super) ops: Vec<OpState>,
     pub(super) free_ops: Vec<u32>,
-    /// A min-heap of (deadline in microseconds, sequence number, timer).
-    timers: BinaryHeap<Reverse<(u64, u64, Timer)>>,
+    /// A min-heap.
+    timers: BinaryHeap<Reverse<ScheduledTimer>>,
     timer_count: u64,
     /// The timeouts, as (deadline in microseconds, timeout), earliest first.
     expiries: VecDeque<(u64, Expiry)>,
@@ -369,7 +377,7 @@ impl Load {
             self.expiries.pop_front();
             self.expired(io, expiry);
         }
-        while let Some(&Reverse((at_us, _, timer))) = self.timers.peek()
+        while let Some(&Reverse(ScheduledTimer { at_us, timer, .. })) = self.timers.peek()
             && at_us <= now_us
         {
             self.timers.pop();
@@ -422,7 +430,7 @@ impl Load {
 
     pub(super) fn schedule(&mut self, at_us: u64, timer: Timer) {
         self.timer_count += 1;
-        self.timers.push(Reverse((at_us, self.timer_count, timer)));
+        self.timers.push(Reverse(ScheduledTimer { at_us, sequence: self.timer_count, timer }));
     }
 
     pub(super) fn start_timeout(&mut self, now_us: u64, expiry: Expiry) {
@@ -465,7 +473,7 @@ impl Load {
         }
 
         // Set the world's timer to the earliest deadline.
-        let timer = self.timers.peek().map(|Reverse((at, ..))| *at);
+        let timer = self.timers.peek().map(|Reverse(next)| next.at_us);
         let expiry = self.expiries.front().map(|(at, _)| *at);
         let due = timer.into_iter().chain(expiry).min();
         if due.is_some() && due != self.armed_us && self.stage != Stage::Stopped {

@@ -7,7 +7,7 @@
 use super::carried::Carried;
 use super::error::{ScenarioError, shown};
 use super::expect::print::{Print, Subject};
-use super::head::{self, Building, Head};
+use super::head::{self, Building, Head, MachineLine};
 use super::source::{PrintLine, Source};
 use super::{
     Command, EVERY_US_MIN, Format, STEPS_MAX, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, When,
@@ -301,7 +301,7 @@ impl Reader<'_> {
                 self.check_node_names(source, &args.nodes)?;
             }
             self.count_head_line().map_err(refuse)?;
-            self.building.machines.push((self.at as u32 + 1, node, change));
+            self.building.machines.push(MachineLine { number: self.at as u32 + 1, node, change });
             return Ok(0);
         }
 

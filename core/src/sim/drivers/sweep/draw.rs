@@ -20,6 +20,12 @@ const FORMED_US: u64 = 15 * SECOND_US;
 /// A fault begins this often on average, in virtual microseconds.
 const FAULT_EVERY_US: u64 = 3 * SECOND_US;
 
+/// The properties of a case that limit its deeds.
+pub(super) struct DeedOptions {
+    pub is_single_node: bool,
+    pub honest: bool,
+}
+
 impl Dice {
     /// Draws an action that loses or corrupts synced data.
     fn data_loss_action(&mut self) -> Option<Op> {
@@ -84,7 +90,8 @@ impl Dice {
     }
 
     /// Draws workloads that start with `time_us`, and faults throughout it.
-    pub(super) fn deeds(&mut self, is_single_node: bool, honest: bool, time_us: Range<u64>) -> Vec<Deed> {
+    pub(super) fn deeds(&mut self, options: DeedOptions, time_us: Range<u64>) -> Vec<Deed> {
+        let DeedOptions { is_single_node, honest } = options;
         let Range { start: begin_us, end: until_us } = time_us;
         let mut deeds = Vec::new();
         for number in 0..1 + self.below(2) {
@@ -170,7 +177,7 @@ fn cluster(seed: u64, minutes: u64) -> Case {
     let honest = dice.chance(88);
     let begin_us = FORMED_US;
     let until_us = begin_us + minutes * 60 * SECOND_US;
-    let deeds = dice.deeds(is_single_node, honest, begin_us..until_us);
+    let deeds = dice.deeds(DeedOptions { is_single_node, honest }, begin_us..until_us);
     let checks = checks();
 
     // Only a single node with durable writes promises linearizability.

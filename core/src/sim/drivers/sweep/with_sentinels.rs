@@ -6,7 +6,8 @@
 //! seeds would produce different cases.
 
 use super::dice::{Dice, SECOND_US};
-use super::{Case, Deed, draw};
+use super::draw::{self, DeedOptions};
+use super::{Case, Deed};
 use crate::config::SENTINEL_PORT;
 use crate::rng::Rng;
 use crate::sim::compat::sentinels::{MASTER_NAME, Monitor, default_ip};
@@ -30,7 +31,7 @@ pub(super) fn draw(seed: u64, minutes: u64) -> Case {
 
     let honest = dice.chance(88);
     let until_us = BEGIN_US + minutes * 60 * SECOND_US;
-    let mut deeds = dice.deeds(false, honest, BEGIN_US..until_us);
+    let mut deeds = dice.deeds(DeedOptions { is_single_node: false, honest }, BEGIN_US..until_us);
     for _ in 0..minutes * (1 + dice.below(6)) {
         let at_us = BEGIN_US + SECOND_US + dice.below(until_us - BEGIN_US - SECOND_US);
         let actions = if dice.chance(60) {

@@ -26,6 +26,21 @@ pub(super) struct Requester {
     pub session: Option<u32>,
 }
 
+/// Identifies a requester's socket to a server.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct SocketKey {
+    requester: Requester,
+    server: String,
+}
+
+/// A socket that the testbed has opened for requests.
+#[derive(Clone)]
+pub(super) struct OwnSocket {
+    /// The process that the socket connects to.
+    server_pid: u32,
+    pub socket: Socket,
+}
+
 /// A pipeline in progress, with the replies so far. [`Testbed::poll`] advances it.
 pub(super) struct Request {
     requester: Requester,
@@ -221,22 +236,24 @@ impl Testbed {
             .filter(|process| process.life == Life::Running)
             .map_or(0, |process| process.pid);
 
-        let key = (requester, server.to_owned());
+        let key = SocketKey { requester, server: server.to_owned() };
         match self.own.get(&key) {
-            Some(&(_, socket)) if requester.session.is_some() => Ok(socket),
+            Some(&OwnSocket { socket, .. }) if requester.session.is_some() => Ok(socket),
             // Reconnecting would hide `reset app` from the application.
-            Some(&(socket_pid, socket))
-                if socket_pid == pid
+            Some(&OwnSocket { server_pid, socket })
+                if server_pid == pid
                     && requester.owner != Owner::Test
                     && self.ended(socket) == Some(NetError::Reset) =>
             {
                 Ok(socket)
             }
-            Some(&(socket_pid, socket)) if socket_pid == pid && self.ended(socket).is_none() => Ok(socket),
+            Some(&OwnSocket { server_pid, socket }) if server_pid == pid && self.ended(socket).is_none() => {
+                Ok(socket)
+            }
             _ => {
                 self.forget(requester, server);
                 let socket = self.connect_by_name(requester.owner, server)?;
-                self.own.insert(key, (pid, socket));
+                self.own.insert(key, OwnSocket { server_pid: pid, socket });
                 Ok(socket)
             }
         }
@@ -262,8 +279,8 @@ impl Testbed {
 
     /// Closes the requester's connection to a server.
     pub(super) fn forget(&mut self, requester: Requester, server: &str) {
-        if let Some((_, socket)) = self.own.remove(&(requester, server.to_owned())) {
-            self.close(socket);
+        if let Some(own) = self.own.remove(&SocketKey { requester, server: server.to_owned() }) {
+            self.close(own.socket);
         }
     }
 }

@@ -57,7 +57,7 @@ use crate::sim::model::life::Life;
 use crate::sim::processes::process::Process;
 use crate::sim::world::World;
 use application::Owner;
-use command::Requester;
+use command::{OwnSocket, SocketKey};
 use replies::Traffic;
 use vitrine_collections::OrdMap;
 
@@ -97,9 +97,8 @@ impl Socket {
 pub struct Testbed {
     world: World,
     console: Console,
-    /// The sockets of [`Testbed::command`] by requester and server, each with the PID of the server that it
-    /// connects to.
-    own: OrdMap<(Requester, String), (u32, Socket)>,
+    /// The sockets of [`Testbed::command`].
+    own: OrdMap<SocketKey, OwnSocket>,
     /// Closed sockets. Each is reused for its owner's next connection, because a world cannot remove
     /// clients.
     free: Vec<(Owner, Socket)>,

@@ -91,7 +91,7 @@ impl Testbed {
 
     /// Returns true if a socket belongs to [`Testbed::command`] rather than to a client library.
     pub(super) fn is_own(&self, socket: Socket) -> bool {
-        self.own.values().any(|&(_, own)| own == socket)
+        self.own.values().any(|own| own.socket == socket)
     }
 
     /// Advances time until all sent commands have their replies, by at most `us_max` microseconds. It does

@@ -29,7 +29,8 @@ impl Pods {
         let Some(Run { node, log, log_starts: [before, last], .. }) = run else { return Vec::new() };
         let is_wanted =
             |number: u64| if previous { number > *before && number <= *last } else { number > *last };
-        let own = log.iter().filter(|line| is_wanted(line.0)).map(|line| (line.1, line.2.clone()));
+        let own =
+            log.iter().filter(|line| is_wanted(line.number)).map(|line| (line.at_us, line.text.clone()));
         let process = node.iter().map(|&node| &hosts.procs[node]);
         let lines = process.flat_map(|it| {
             it.log.iter().filter(|line| is_wanted(line.number) && it.observation(line).is_none())

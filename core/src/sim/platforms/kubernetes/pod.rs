@@ -45,6 +45,15 @@ pub(super) struct Stop {
     pub words: [&'static str; 2],
 }
 
+/// A line that a container has printed.
+#[derive(Clone)]
+pub(super) struct OutputLine {
+    /// Its number among all log lines of the world.
+    pub number: u64,
+    pub at_us: u64,
+    pub text: String,
+}
+
 /// A container of a pod.
 #[derive(Clone)]
 pub(super) struct Run {
@@ -65,8 +74,8 @@ pub(super) struct Run {
     pub stop: Option<Stop>,
     /// Whether SIGTERM reaches its server.
     pub forwards_signals: bool,
-    /// What it has printed, if it has no node. Each line has its number in the world and its time.
-    pub log: Chunks<(u64, u64, String)>,
+    /// What it has printed, if it has no node.
+    pub log: Chunks<OutputLine>,
     /// The world's last log line before its previous start, and before its last one.
     pub log_starts: [u64; 2],
 }

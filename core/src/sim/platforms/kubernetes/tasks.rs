@@ -6,6 +6,7 @@
 //! resumed with the *answer* a second later.
 
 use super::cluster_tool::ClusterTool;
+use super::pod::OutputLine;
 use super::{Cluster, Kubernetes, UNSUPPORTED, remember};
 use crate::host::{LogLevel, NetError};
 use crate::resp::Decoder;
@@ -451,7 +452,7 @@ impl Kubernetes<'_> {
         }
 
         self.hosts_mut().log_lines += 1;
-        let entry = (self.hosts().log_lines, self.hosts().s.now_us, line);
+        let entry = OutputLine { number: self.hosts().log_lines, at_us: self.hosts().s.now_us, text: line };
         let Some(run) = self.run_mut(place) else { return };
         if run.log.len() == LOG_LINES_MAX {
             run.log.drop_first();

@@ -8,7 +8,7 @@ mod print;
 mod read;
 
 pub(super) use print::print;
-pub(super) use read::{Building, check_amounts};
+pub(super) use read::{Building, MachineLine, check_amounts};
 
 use super::args::Args;
 use super::container::ContainerField;

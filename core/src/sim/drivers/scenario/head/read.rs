@@ -27,6 +27,13 @@ use crate::sim::model::machine::MachineChange;
 use crate::sim::model::managed::Managed;
 use vitrine_collections::OrdSet;
 
+/// A `size`, `host` or `supervise` line.
+pub(crate) struct MachineLine {
+    pub number: u32,
+    pub node: String,
+    pub change: MachineChange,
+}
+
 /// The state accumulated while a header is parsed.
 pub(crate) struct Building {
     pub setup: Setup,
@@ -53,8 +60,8 @@ pub(crate) struct Building {
     cost_model: Option<CostModel>,
     /// The costs that `cpu` lines have set, in the order of [`WORK`].
     costs: [Option<u64>; WORK.len()],
-    /// The lines `size`, `host` and `supervise`, by number. They also apply to nodes and configurations that later lines define.
-    pub machines: Vec<(u32, String, MachineChange)>,
+    /// These also apply to nodes and configurations that later lines define.
+    pub machines: Vec<MachineLine>,
     /// The lines that set fields of the deployment.
     imported: Vec<Head>,
 }
@@ -142,8 +149,8 @@ impl Building {
         if let Some(managed) = self.managed.take() {
             self.setup.set_managed(managed);
         }
-        for (line, node, change) in std::mem::take(&mut self.machines) {
-            machine::apply(&mut self.setup, &node, &change).map_err(|why| (line, why))?;
+        for MachineLine { number, node, change } in std::mem::take(&mut self.machines) {
+            machine::apply(&mut self.setup, &node, &change).map_err(|why| (number, why))?;
         }
         self.versions.apply(&mut self.setup);
 
