@@ -71,9 +71,15 @@ use vitrine_lab::task::Task;
 /// A running check.
 pub struct Check {
     run: Option<Task<'static, Report>>,
-    /// The report of the runs, while the failure audits follow them.
-    auditing: Option<(Report, Task<'static, Conclusion>)>,
+    auditing: Option<Auditing>,
     control: Rc<Control>,
+}
+
+/// The failure audits that follow the runs.
+struct Auditing {
+    /// The report of the runs.
+    report: Report,
+    audits: Task<'static, Conclusion>,
 }
 
 impl Check {
@@ -103,16 +109,17 @@ impl Check {
 
     /// Polls the runs, and then the failure audits if the runs have left a history to review.
     fn advance(&mut self) -> Option<Report> {
-        if let Some((report, audits)) = &mut self.auditing {
+        if let Some(Auditing { report, audits }) = &mut self.auditing {
             let conclusion = if self.control.stop.get() { Conclusion::stopped() } else { audits.poll()? };
             conclusion.add_to(report);
-            return self.auditing.take().map(|(report, _)| report);
+            return self.auditing.take().map(|auditing| auditing.report);
         }
 
         let report = self.run.as_mut()?.poll()?;
         self.run = None;
         let Some(history) = self.control.history.take() else { return Some(report) };
-        self.auditing = Some((report, Task::new(audit::review(history, self.control.clone()))));
+        let audits = Task::new(audit::review(history, self.control.clone()));
+        self.auditing = Some(Auditing { report, audits });
         None
     }
 

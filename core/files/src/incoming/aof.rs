@@ -60,6 +60,14 @@ pub(super) fn lone_node(now: Now, version: Version) -> Result<Node, Problem> {
     Node::new(now, options).map_err(|why| Problem::Text { why })
 }
 
+/// The file being read.
+struct OpenFile {
+    /// Its index in [`AofLoad::files`].
+    index: usize,
+    reader: Reading,
+    offset: u64,
+}
+
 /// Loads an AOF incrementally, and then yields its keys.
 pub(super) struct AofLoad {
     node: Node,
@@ -67,8 +75,7 @@ pub(super) struct AofLoad {
     /// Each part, with the path at which the node asks for it.
     files: Vec<(String, InputFile)>,
     manifest: Vec<u8>,
-    /// The file being read: its index, its reader and the offset.
-    open: Option<(usize, Reading, u64)>,
+    open: Option<OpenFile>,
     /// The stored size of the files before the open one.
     before: u64,
     log: Vec<String>,
@@ -106,7 +113,7 @@ impl AofLoad {
 
     /// How many bytes of the files have been read.
     pub fn position(&self) -> u64 {
-        self.before + self.open.as_ref().map_or(0, |open| open.1.position())
+        self.before + self.open.as_ref().map_or(0, |open| open.reader.position())
     }
 
     /// The unsupported data in the first file.
@@ -217,18 +224,18 @@ impl AofLoad {
 
     /// Reads part of a file. Streams cannot seek, so a non-sequential read reopens the file.
     fn read(&mut self, file: usize, offset: u64, len: usize) -> Result<Rc<[u8]>, Problem> {
-        if self.open.as_ref().is_none_or(|(open, _, at)| (*open, *at) != (file, offset)) {
+        if self.open.as_ref().is_none_or(|open| open.index != file || open.offset != offset) {
             self.before = self.files[..file].iter().map(|(_, file)| file.stored_len()).sum();
             let mut from = self.files[file].1.read().map_err(|e| read_problem(&e, 0))?;
             std::io::copy(&mut (&mut from).take(offset), &mut std::io::sink())
                 .map_err(|e| read_problem(&e, 0))?;
-            self.open = Some((file, from, offset));
+            self.open = Some(OpenFile { index: file, reader: from, offset });
         }
 
-        let Some((_, from, at)) = &mut self.open else { return Ok(Rc::new([])) };
+        let Some(open) = &mut self.open else { return Ok(Rc::new([])) };
         let mut bytes = Vec::with_capacity(len);
-        from.take(len as u64).read_to_end(&mut bytes).map_err(|e| read_problem(&e, offset))?;
-        *at += bytes.len() as u64;
+        (&mut open.reader).take(len as u64).read_to_end(&mut bytes).map_err(|e| read_problem(&e, offset))?;
+        open.offset += bytes.len() as u64;
 
         if let Some(base) = self.base.as_mut().filter(|_| file == 0) {
             base.feed(&bytes);

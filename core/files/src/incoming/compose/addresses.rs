@@ -62,8 +62,8 @@ impl Daemon<'_> {
                 .service
                 .ports()
                 .iter()
-                .filter(|it| container.ip != HOST_IP && !it.0.contains(':'))
-                .for_each(|it| add(HOST_IP, it.1, it.0));
+                .filter(|it| container.ip != HOST_IP && !it.host_ip.contains(':'))
+                .for_each(|it| add(HOST_IP, it.host_port, it.host_ip));
 
             for (name, network) in container.service.yaml.get("networks").entries() {
                 let ip = network.get("ipv4_address").text();
@@ -276,9 +276,10 @@ impl Daemon<'_> {
                 Some(false)
             }
             // Assume that any other address is the Docker host's, where the ports must be published.
-            Some(_) => Some(
-                ports.all(|pair| container.ports.iter().any(|it| (it.1, it.2) == pair && !is_loopback(it.0))),
-            ),
+            Some(_) => Some(ports.all(|pair| {
+                let mut reachable = container.ports.iter().filter(|it| !is_loopback(it.host_ip));
+                reachable.any(|it| (it.host_port, it.container_port) == pair)
+            })),
         }
     }
 }

@@ -11,7 +11,7 @@ use super::super::hidden_flaws;
 use super::super::servers::{self, Role, Servers};
 use super::annotations::INTERPOLATED;
 use super::container::{Container, Process};
-use super::daemon::{Daemon, SECOND_US};
+use super::daemon::{Daemon, Preview, SECOND_US};
 use super::dependencies;
 use super::network::HOST_IP;
 use super::outcome::Outcome;
@@ -323,7 +323,7 @@ impl Docker<'_, '_> {
             ));
         }
 
-        let is_published = target.ports.iter().any(|it| it.1 == to.port());
+        let is_published = target.ports.iter().any(|it| it.host_port == to.port());
         let advice = if is_published {
             "A published port applies only on the host."
         } else {
@@ -364,7 +364,7 @@ impl Platform for Docker<'_, '_> {
     }
 
     fn simulated(&self, server: &Place) -> Option<(&World, &str)> {
-        let (world, names) = self.daemon.preview.as_ref()?;
+        let Preview { world, names } = self.daemon.preview.as_ref()?;
         Some((world, names.get(server)?))
     }
 
@@ -467,7 +467,7 @@ impl Platform for Docker<'_, '_> {
 
     fn is_fixed_master(&mut self, server: &Place) -> bool {
         // Logging in has started the preview.
-        let Some((world, names)) = &self.daemon.preview else { return false };
+        let Some(Preview { world, names }) = &self.daemon.preview else { return false };
         let node = names.get(server).and_then(|name| world.node_index(name));
         node.is_some_and(|node| application::can_be_demoted(world, node))
     }

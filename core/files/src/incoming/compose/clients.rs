@@ -4,7 +4,7 @@
 //! preview, a temporary simulation of the servers that have started so far.
 
 use super::container::{Container, Process};
-use super::daemon::{Cluster, Daemon, EPOCH_US, SECOND_US, exited};
+use super::daemon::{Cluster, Daemon, EPOCH_US, Preview, SECOND_US, exited};
 use super::route::{Place, Route};
 use super::task::{Connection, Task};
 use crate::incoming::lines::{self, is_loopback};
@@ -149,9 +149,9 @@ impl Daemon<'_> {
             deployment.wall_us = EPOCH_US;
             deployment.formation.iter_mut().for_each(|formation| formation.formed = true);
             let files = servers.nodes.into_iter().map(|node| (node.name, node.files.into_iter().collect()));
-            self.preview = Some((World::deploy(deployment, &files.collect()).ok()?, names));
+            self.preview = Some(Preview { world: World::deploy(deployment, &files.collect()).ok()?, names });
         }
-        let (world, names) = self.preview.as_mut()?;
+        let Preview { world, names } = self.preview.as_mut()?;
         world.run_for(age_us.saturating_sub(world.now_us()));
         world.peek_as_client(names.get(&place)?, lines).ok()?.pop()
     }

@@ -9,6 +9,7 @@ use super::super::input_file::InputFile;
 use super::super::note::Note;
 use super::super::remark::Remark;
 use super::super::version::Chosen;
+use super::network::PublishedPort;
 use super::service::Service;
 use super::task::Task;
 use crate::incoming::lines;
@@ -31,9 +32,8 @@ pub(super) struct Container<'a> {
     pub ordinal: usize,
     pub id: String,
     pub ip: String,
-    /// The published ports of the container whose network it uses, as in [`Service::ports`]: host address,
-    /// host port and container port.
-    pub ports: Vec<(&'a str, u16, u16)>,
+    /// The published ports of the container whose network it uses.
+    pub ports: Vec<PublishedPort<'a>>,
     /// The release that its servers simulate.
     pub chosen: Chosen,
     /// Empty while its image is built.

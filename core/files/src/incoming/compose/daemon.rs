@@ -31,6 +31,13 @@ pub(super) struct Cluster {
     pub replicas: Option<usize>,
 }
 
+/// The simulation that answers redis-cli.
+pub(super) struct Preview {
+    pub world: World,
+    /// The names of its nodes by container and port.
+    pub names: OrdMap<Place, String>,
+}
+
 /// Returns the answer for a program that exits without output.
 pub(super) fn exited(status: i32) -> Answer {
     Answer::Exited { status, output: String::new(), errors: String::new() }
@@ -48,7 +55,6 @@ pub(super) struct Daemon<'a> {
     pub storage: Storage,
     /// The clusters that scripts have created.
     pub clusters: Vec<Cluster>,
-    /// The simulation that answers redis-cli, and the names of its nodes by container and port.
-    pub preview: Option<(World, OrdMap<Place, String>)>,
+    pub preview: Option<Preview>,
     pub now_us: u64,
 }

@@ -16,6 +16,15 @@ const SUBNET: Ipv4Addr = Ipv4Addr::new(10, 87, 0, 0);
 /// The Docker host's address, which containers with `network_mode: host` share.
 pub(super) const HOST_IP: &str = "10.87.0.1";
 
+/// A TCP port of the host that leads to a container.
+#[derive(Clone)]
+pub(super) struct PublishedPort<'a> {
+    /// Empty for all of the host's addresses.
+    pub host_ip: &'a str,
+    pub host_port: u16,
+    pub container_port: u16,
+}
+
 /// The containers by their names and addresses, in lowercase.
 pub(super) struct Network(OrdMap<String, Vec<usize>>);
 
@@ -38,9 +47,9 @@ impl Service {
             .filter(|ip| !ip.is_empty())
     }
 
-    /// Returns the host's address and port and the container's port, for each published TCP port.
-    pub fn ports(&self) -> Vec<(&str, u16, u16)> {
-        fn mapped(mapping: &Yaml) -> Option<impl Iterator<Item = (&str, u16, u16)>> {
+    /// Returns the published TCP ports.
+    pub(super) fn ports(&self) -> Vec<PublishedPort<'_>> {
+        fn mapped(mapping: &Yaml) -> Option<impl Iterator<Item = PublishedPort<'_>>> {
             let mut short = mapping.text().trim_end_matches("/tcp").rsplitn(3, ':');
             let [container_port, host_port, host] = ["target", "published", "host_ip"]
                 .map(|key| short.next().filter(|it| !it.is_empty()).unwrap_or(mapping.get(key).text()));
@@ -54,8 +63,10 @@ impl Service {
                 && *host_port.start() > 0
                 && mapping.get("protocol").text() != "udp";
             is_fixed.then(|| {
-                host_port.zip(container_port).map(move |(host_port, container_port)| {
-                    (if host == "0.0.0.0" { "" } else { host }, host_port, container_port)
+                host_port.zip(container_port).map(move |(host_port, container_port)| PublishedPort {
+                    host_ip: if host == "0.0.0.0" { "" } else { host },
+                    host_port,
+                    container_port,
                 })
             })
         }

@@ -323,7 +323,7 @@ impl Daemon<'_> {
 impl Container<'_> {
     /// Returns the host ports that lead to a container port.
     fn published(&self, port: u16) -> Vec<u16> {
-        self.ports.iter().filter(|it| it.2 == port).map(|it| it.1).collect()
+        self.ports.iter().filter(|it| it.container_port == port).map(|it| it.host_port).collect()
     }
 
     /// Returns where an edit must go to change a server's configuration file, and the path on the host.

@@ -7,6 +7,15 @@ use super::route::Route;
 use crate::incoming::lines::{self, is_loopback};
 use std::net::Ipv4Addr;
 
+/// How a connection reaches an address.
+#[derive(Clone, Copy, PartialEq)]
+enum Via {
+    Network,
+    ContainerLoopback,
+    /// From a container with `network_mode: host`. It also reaches ports that are published only on loopback.
+    HostLoopback,
+}
+
 impl Process {
     /// Returns the addresses in the last `bind` line. `*` stands for all IPv4 interfaces.
     pub fn binds(&self) -> Vec<String> {
@@ -72,10 +81,11 @@ impl Daemon<'_> {
         let is_outside = host.contains('.')
             || lists.concat().iter().any(|entry| entry.split([':', '=']).any(|it| it == host));
         match self.resolve(from, host).first() {
-            _ if is_local => self.listener(&own.ip, port, true, own.ip == HOST_IP),
-            Some(ip) => self.listener(ip, port, false, false),
+            _ if is_local && own.ip == HOST_IP => self.listener(&own.ip, port, Via::HostLoopback),
+            _ if is_local => self.listener(&own.ip, port, Via::ContainerLoopback),
+            Some(ip) => self.listener(ip, port, Via::Network),
             None if !is_outside || !self.network.named(host).is_empty() => Route::NoName,
-            None => match self.listener(HOST_IP, port, false, false) {
+            None => match self.listener(HOST_IP, port, Via::Network) {
                 _ if lists[1].iter().any(|entry| entry.rsplit(':').next() == Some(host)) => Route::Foreign,
                 Route::Server(place) => Route::ViaHost(place),
                 _ => Route::Outside,
@@ -83,8 +93,9 @@ impl Daemon<'_> {
         }
     }
 
-    /// Finds what listens at an address, following published ports. `is_local` means over loopback.
-    fn listener(&self, ip: &str, port: u16, is_local: bool, is_from_host: bool) -> Route {
+    /// Finds what listens at an address, following published ports.
+    fn listener(&self, ip: &str, port: u16, via: Via) -> Route {
+        let is_local = via != Via::Network;
         let mut route = Route::Refused;
         for (container_index, container) in self
             .network
@@ -103,10 +114,12 @@ impl Daemon<'_> {
         }
 
         for container in self.containers.iter().filter(|it| ip == HOST_IP && it.ip != HOST_IP) {
-            if let Some(found) =
-                container.ports.iter().find(|it| it.1 == port && (is_from_host || !is_loopback(it.0)))
+            if let Some(found) = container
+                .ports
+                .iter()
+                .find(|it| it.host_port == port && (via == Via::HostLoopback || !is_loopback(it.host_ip)))
             {
-                return self.listener(&container.ip, found.2, false, false);
+                return self.listener(&container.ip, found.container_port, Via::Network);
             }
         }
         route

@@ -136,7 +136,7 @@ fn has_dead_ports(container: &Container<'_>, process: &Process) -> bool {
     container.ip != HOST_IP
         && container.service.image().launcher().is_none()
         && !ports.is_empty()
-        && !ports.iter().any(|it| is_open(it.2))
+        && !ports.iter().any(|it| is_open(it.container_port))
 }
 
 impl Daemon<'_> {

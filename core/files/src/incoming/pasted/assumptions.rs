@@ -65,7 +65,8 @@ impl Layout {
             self.assume_min_replicas(&servers, facts);
         }
         self.assume_logins(&servers, &own_logins);
-        self.say_defaults(&servers, is_complete, !facts.members.is_empty());
+        let is_cluster = !facts.members.is_empty();
+        self.say_defaults(&servers, is_complete, is_cluster);
 
         if !self.is_live
             && self.common_file.is_empty()

@@ -5,7 +5,7 @@
 //! an idle pod for later `kubectl exec` commands.
 
 use super::GLOBAL_OPTIONS;
-use super::container::scope_of;
+use super::container::{AttachOptions, scope_of};
 use crate::shell::{NAMES_MAX, Shell};
 use crate::workspace::kubectl::PodShell;
 use std::rc::Rc;
@@ -57,7 +57,8 @@ impl Shell {
                 Err("The output of `kubectl run` is not simulated. Use `kubectl exec`.".into())
             }
             Some(_) if options.has("i stdin") => {
-                self.attach_to_pod(scope_of(shell, Vec::new()), command, true, options.has("t tty")).await
+                let attach = AttachOptions { has_input: true, wants_tty: options.has("t tty") };
+                self.attach_to_pod(scope_of(shell, Vec::new()), command, attach).await
             }
             _ => Err(USAGE.into()),
         }
@@ -72,8 +73,8 @@ impl Shell {
             ["exec", _, _, ..] => {
                 let has_input = options.has("i stdin");
                 let scope = scope_of(shell, Vec::new());
-                self.attach_to_pod(scope, &options.rest[2..], has_input, has_input && options.has("t tty"))
-                    .await
+                let attach = AttachOptions { has_input, wants_tty: has_input && options.has("t tty") };
+                self.attach_to_pod(scope, &options.rest[2..], attach).await
             }
             [verb @ ("wait" | "delete"), _] | [verb @ ("wait" | "delete"), "pod" | "pods" | "po", _] => {
                 self.kubectl.clients.retain(|name, _| verb == "wait" || *name != shell.pod);

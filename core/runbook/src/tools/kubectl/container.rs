@@ -32,6 +32,12 @@ const OWN_PROGRAMS: &str = ". alias base64 cd clear command df du env exec exit 
 /// Programs of a container that only read.
 const READERS: &str = "dig getent host nslookup";
 
+/// What kubectl's `-i` and `-t` ask for.
+pub(super) struct AttachOptions {
+    pub has_input: bool,
+    pub wants_tty: bool,
+}
+
 /// Returns a new shell's variables and working directory in a container. `nodes` are the servers of its pod.
 pub(super) fn scope_of(shell: Rc<PodShell>, nodes: Vec<NodeId>) -> Scope {
     let mut scope = Scope::new();
@@ -105,16 +111,17 @@ impl Shell {
             Err(status) => return Ok(status),
         };
         let scope = self.scope_in(&pod, &exec.container).ok_or("This container has not started.")?;
-        self.attach_to_pod(scope, &exec.command, exec.passes_input, exec.has_terminal).await
+        let attach = AttachOptions { has_input: exec.passes_input, wants_tty: exec.has_terminal };
+        self.attach_to_pod(scope, &exec.command, attach).await
     }
 
     pub(super) async fn attach_to_pod(
         &mut self,
         scope: Scope,
         command: &[String],
-        has_input: bool,
-        wants_tty: bool,
+        options: AttachOptions,
     ) -> Run {
+        let AttachOptions { has_input, wants_tty } = options;
         // Unlike Docker, kubectl continues without a terminal if its own input is not one.
         let has_terminal = wants_tty && self.input.is_none();
         let attached = Attached { program: "kubectl exec", advice: "Remove `-i`.", has_input, has_terminal };
