@@ -70,7 +70,7 @@ impl FilesState {
         /// Such an audit loads the data in one step, which cannot be stopped. In bytes.
         const DATA_LEN_MAX: u64 = 64 << 20;
         let OfferSeen::Servers { from, .. } = self.offers.get(offer)? else { return None };
-        let data_len: u64 = self.data.iter().flat_map(|data| &data.types).map(|(_, _, bytes)| *bytes).sum();
+        let data_len: u64 = self.data.iter().flat_map(|data| &data.types).map(|it| it.bytes).sum();
         (self.reading.is_none() && data_len <= DATA_LEN_MAX).then_some(from)
     }
 
@@ -149,14 +149,38 @@ pub struct Reading {
 pub struct DataSeen {
     /// The summary in a sentence.
     pub says: String,
-    /// For each type: its name, the number of keys, and their memory in bytes.
-    pub types: Vec<(String, u64, u64)>,
+    /// Keys by type.
+    pub types: Vec<TypeSeen>,
     /// Keys by database.
     pub databases: Vec<(u32, u64)>,
-    /// The keys that use the most memory: name, type, length, and memory in bytes.
-    pub biggest: Vec<(String, String, u64, u64)>,
+    /// The keys that use the most memory.
+    pub biggest: Vec<KeySeen>,
     /// The number of unsupported keys, by module or type.
     pub left_out: Vec<(String, u64)>,
+}
+
+/// The keys of one type.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct TypeSeen {
+    /// The type's name.
+    pub name: String,
+    /// The number of keys.
+    pub keys: u64,
+    /// Their memory.
+    pub bytes: u64,
+}
+
+/// One of the biggest keys.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct KeySeen {
+    /// The key's name.
+    pub name: String,
+    /// The name of its type.
+    pub kind: String,
+    /// The length of its value.
+    pub len: u64,
+    /// Its memory.
+    pub bytes: u64,
 }
 
 /// Where to import the data.

@@ -25,7 +25,7 @@ use vitrine_files::incoming::{
 use vitrine_files::login::logins_in;
 use vitrine_files::path::file_name;
 use vitrine_protocol::files::{
-    DataSeen, FileSeen, FilesState, OfferSeen, Outlook, Plan, Reading, Usable, Use,
+    DataSeen, FileSeen, FilesState, KeySeen, OfferSeen, Outlook, Plan, Reading, TypeSeen, Usable, Use,
 };
 use vitrine_protocol::model::Claim;
 use vitrine_protocol::shared::words;
@@ -441,10 +441,19 @@ fn data_seen(report: &Report) -> DataSeen {
     let biggest = report.biggest.iter().take(BIGGEST_SHOWN);
     DataSeen {
         says: report.to_string(),
-        types: report.types.iter().map(|(name, count)| ((*name).into(), count.keys, count.bytes)).collect(),
+        types: report
+            .types
+            .iter()
+            .map(|(name, count)| TypeSeen { name: (*name).into(), keys: count.keys, bytes: count.bytes })
+            .collect(),
         databases: report.databases.iter().map(|(db, keys)| (*db as u32, *keys)).collect(),
         biggest: biggest
-            .map(|key| (String::from_utf8_lossy(&key.name).into_owned(), key.kind.into(), key.len, key.bytes))
+            .map(|key| KeySeen {
+                name: String::from_utf8_lossy(&key.name).into_owned(),
+                kind: key.kind.into(),
+                len: key.len,
+                bytes: key.bytes,
+            })
             .collect(),
         left_out: report.module_keys.iter().map(|(module, keys)| (module.clone(), *keys)).collect(),
     }

@@ -36,9 +36,15 @@ struct Refresh {
     wall_ms: f64,
     events: u64,
     now_us: u64,
-    /// The action count, the number of jumps in time, and whether the world was starting. If one of these
-    /// changes, a small cluster is refreshed at once.
-    milestones: (usize, u64, bool),
+    milestones: Milestones,
+}
+
+/// If one of these changes, a small cluster is refreshed at once.
+#[derive(Clone, Copy, PartialEq)]
+struct Milestones {
+    op_count: usize,
+    seek_count: u64,
+    is_starting: bool,
 }
 
 /// The state last sent to the page.
@@ -189,7 +195,11 @@ impl Engine {
             wall_ms: self.pace.last_wall_ms.unwrap_or(0.0),
             events: world.events(),
             now_us: world.now_us(),
-            milestones: (world.op_log().len(), seek_count, self.starting()),
+            milestones: Milestones {
+                op_count: world.op_log().len(),
+                seek_count,
+                is_starting: self.starting(),
+            },
         };
 
         let due = self.sent.cluster.is_none()

@@ -32,8 +32,15 @@ pub(super) struct SlowMotion {
     run: u32,
     /// A node that the fault affects. The replay begins before anything points to it.
     node: Option<NodeId>,
-    /// The time, speed and play state to return to.
-    origin: (u64, f64, bool),
+    origin: Origin,
+}
+
+/// The state to return to after a replay.
+#[derive(Clone, Copy)]
+struct Origin {
+    at_us: u64,
+    speed: f64,
+    playing: bool,
 }
 
 impl SlowMotion {
@@ -96,7 +103,7 @@ impl Engine {
         let from_us = self.before_fault(AROUND_FAULT.before_us)?;
         let legs = legs(self.world(), &Impact::at(self.world()));
         let node = affected_node(self.world(), from_us);
-        let origin = (self.now_us(), self.pace.speed, self.pace.playing);
+        let origin = Origin { at_us: self.now_us(), speed: self.pace.speed, playing: self.pace.playing };
 
         // A lesson is not told about the replay, which ends where it began.
         let lesson = self.lesson.take();
@@ -127,13 +134,15 @@ impl Engine {
     /// Restores the speed, and stays at the current time.
     pub(super) fn cancel_slow_motion(&mut self) {
         if let Some(replay) = self.pace.slow_motion.take() {
-            self.set_speed(replay.origin.1);
+            self.set_speed(replay.origin.speed);
         }
     }
 
     /// Returns to where the replay was started.
     pub(super) fn finish_slow_motion(&mut self) {
-        if let Some((at_us, _, playing)) = self.pace.slow_motion.as_ref().map(|replay| replay.origin) {
+        if let Some(Origin { at_us, playing, .. }) =
+            self.pace.slow_motion.as_ref().map(|replay| replay.origin)
+        {
             self.seek(|time| time.go_to(at_us));
             self.play(playing);
         }

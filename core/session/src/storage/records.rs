@@ -47,8 +47,19 @@ pub struct Records {
     pub meta: Option<Meta>,
     /// `node\npath` and what it points to.
     pub names: Vec<(String, FileRecord)>,
-    /// `[file, block]` and the bytes.
-    pub blocks: Vec<((u32, u32), Vec<u8>)>,
+    /// The files' contents.
+    pub blocks: Vec<BlockRecord>,
+}
+
+/// A block of a file. Its key in the store is `[file_id, index]`.
+#[derive(Clone, Debug, PartialEq)]
+pub struct BlockRecord {
+    /// The file's [`FileRecord::id`].
+    pub file_id: u32,
+    /// The block's position in the file, in units of [`BLOCK_LEN`].
+    pub index: u32,
+    /// The block's contents.
+    pub bytes: Vec<u8>,
 }
 
 /// A stored world.
@@ -81,9 +92,9 @@ impl Records {
     pub fn into_world(self) -> Result<Option<Stored>, RecordsError> {
         let Some(meta) = self.meta else { return Ok(None) };
 
-        let mut blocks_by_file: BTreeMap<u32, Vec<(u32, Vec<u8>)>> = BTreeMap::new();
-        for ((id, index), bytes) in self.blocks {
-            blocks_by_file.entry(id).or_default().push((index, bytes));
+        let mut blocks_by_file: BTreeMap<u32, Vec<BlockRecord>> = BTreeMap::new();
+        for block in self.blocks {
+            blocks_by_file.entry(block.file_id).or_default().push(block);
         }
 
         let mut stored = Stored { meta, names: BTreeMap::new(), images: BTreeMap::new() };
@@ -100,13 +111,13 @@ impl Records {
     }
 }
 
-/// Joins the blocks of a file, given in order with their indexes.
+/// Joins the blocks of a file, given in order.
 ///
 /// # Errors
 /// They do not make a file of this length. That is checked before any memory is allocated.
-fn join_blocks(name: &Name, blocks: Vec<(u32, Vec<u8>)>, len: u64) -> Result<Vec<u8>, RecordsError> {
+fn join_blocks(name: &Name, blocks: Vec<BlockRecord>, len: u64) -> Result<Vec<u8>, RecordsError> {
     let mut end = 0;
-    for (index, bytes) in &blocks {
+    for BlockRecord { index, bytes, .. } in &blocks {
         end = end.max(u64::from(*index) * BLOCK_LEN) + bytes.len() as u64;
     }
     if end != len {
@@ -117,7 +128,7 @@ fn join_blocks(name: &Name, blocks: Vec<(u32, Vec<u8>)>, len: u64) -> Result<Vec
     if len > IMAGE_LEN_MAX as u64 || file.try_reserve_exact(len as usize).is_err() {
         return Err(RecordsError::TooLarge { name: name.clone(), len });
     }
-    for (index, bytes) in blocks {
+    for BlockRecord { index, bytes, .. } in blocks {
         // A block of zeros may be missing, as in a sparse file.
         file.resize(file.len().max(index as usize * BLOCK_LEN as usize), 0);
         file.extend_from_slice(&bytes);
@@ -133,7 +144,10 @@ mod tests {
         let meta =
             Meta { seed: "0x1".into(), runs: 0, wall_us: "5".into(), cut_us: 1.0, setup: String::new() };
         let names = vec![("A1\nredis.conf".into(), FileRecord { id: 3, len: BLOCK_LEN + 2 })];
-        let blocks = vec![((3, 0), vec![7; BLOCK_LEN as usize]), ((3, 1), vec![8, 9])];
+        let blocks = vec![
+            BlockRecord { file_id: 3, index: 0, bytes: vec![7; BLOCK_LEN as usize] },
+            BlockRecord { file_id: 3, index: 1, bytes: vec![8, 9] },
+        ];
         Records { meta: Some(meta), names, blocks }
     }
 
@@ -151,7 +165,7 @@ mod tests {
         short.blocks.pop();
         assert!(short.into_world().unwrap_err().to_string().contains("A1's redis.conf has"));
         let mut huge = records();
-        huge.blocks[1].0.1 = u32::MAX;
+        huge.blocks[1].index = u32::MAX;
         huge.names[0].1.len = u64::from(u32::MAX) * BLOCK_LEN + 2;
         assert!(huge.into_world().unwrap_err().to_string().contains("does not fit into memory"));
         let mut nameless = records();

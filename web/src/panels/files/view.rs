@@ -16,7 +16,7 @@ use crate::state::lessons;
 use crate::widgets::field::Field;
 use crate::widgets::markup::with_code;
 use vitrine_protocol::ToHost;
-use vitrine_protocol::files::{DataSeen, FilesState, OfferSeen, Outlook, Plan, Reading};
+use vitrine_protocol::files::{DataSeen, FilesState, KeySeen, OfferSeen, Outlook, Plan, Reading};
 use vitrine_protocol::model::{Cluster, Logins, NodeIndex};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
@@ -166,7 +166,7 @@ fn data_summary(data: &DataSeen) -> Html {
             if !data.biggest.is_empty() {
                 <table class="words"><thead><tr><th scope="col">{ "Biggest keys" }</th><th scope="col">{ "Type" }</th><th scope="col">{ "Length" }</th>
                     <th scope="col">{ "Memory" }</th></tr></thead><tbody>
-                    { for data.biggest.iter().map(|(name, kind, len, bytes)| html! {
+                    { for data.biggest.iter().map(|KeySeen { name, kind, len, bytes }| html! {
                         <tr><th scope="row">{ name }</th><td>{ kind }</td><td>{ number(*len) }</td><td>{ words::bytes(*bytes) }</td></tr>
                     }) }
                 </tbody></table>

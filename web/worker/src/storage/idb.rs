@@ -19,7 +19,7 @@ use js_sys::{Array, Function, Object, Promise, Reflect, Uint8Array};
 use std::cell::RefCell;
 use std::rc::Rc;
 use vitrine_session::storage::durable_snapshot::{FileRecord, Name, Write, Writes};
-use vitrine_session::storage::records::{Meta, Records};
+use vitrine_session::storage::records::{BlockRecord, Meta, Records};
 use vitrine_session::storage::{VERSION, WORLD};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
@@ -186,13 +186,13 @@ fn name_record(key: &JsValue, value: &JsValue) -> Option<(String, FileRecord)> {
     Some((key.as_string()?, FileRecord { id: id as u32, len: len as u64 }))
 }
 
-/// Parses an entry of `blocks` as `((file ID, block index), bytes)`.
-fn block_record(key: &JsValue, value: &JsValue) -> Option<((u32, u32), Vec<u8>)> {
+/// Parses an entry of `blocks`.
+fn block_record(key: &JsValue, value: &JsValue) -> Option<BlockRecord> {
     let (id, block) = numbers(key)?;
     let array = value.dyn_ref::<Uint8Array>()?;
     let bytes = array.to_vec();
     free(array);
-    Some(((id as u32, block as u32), bytes))
+    Some(BlockRecord { file_id: id as u32, index: block as u32, bytes })
 }
 
 /// Two pending requests for the keys and the values in one range of an object store.
@@ -329,7 +329,7 @@ impl Db {
             for (key, value) in batch.receive().await? {
                 let record =
                     block_record(&key, &value).ok_or_else(|| format!("the block {key:?} is damaged"))?;
-                done += record.1.len() as u64;
+                done += record.bytes.len() as u64;
                 records.blocks.push(record);
             }
         }
@@ -502,7 +502,11 @@ impl Db {
     pub async fn replace(&self, records: Records) -> Result<(), WriteError> {
         let names = records.names.into_iter();
         let names = names.filter_map(|(key, file)| Some(Write::Name(Name::from_key(&key)?, file)));
-        let blocks = records.blocks.into_iter().map(|((id, block), bytes)| Write::Block { id, block, bytes });
+        let blocks = records.blocks.into_iter().map(|it| Write::Block {
+            id: it.file_id,
+            block: it.index,
+            bytes: it.bytes,
+        });
 
         let result = self.write(|tx| {
             clear_files(tx)?;

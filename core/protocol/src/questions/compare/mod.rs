@@ -38,10 +38,20 @@ pub struct Compared {
     pub b: Run,
     /// Keys that both have, with different values.
     pub changed: KeySample,
-    /// Nodes that differ: the name, and the node's state in each run.
-    pub nodes: Vec<(String, Node, Node)>,
+    /// Nodes that differ.
+    pub nodes: Vec<DifferingNode>,
     /// Settings that differ on nodes that run in both.
     pub settings: Vec<Setting>,
+}
+
+/// A node with different states in the two runs.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct DifferingNode {
+    pub name: String,
+    /// Its state in the first run.
+    pub a: Node,
+    /// Its state in the second.
+    pub b: Node,
 }
 
 /// A directive with different values in the two runs.

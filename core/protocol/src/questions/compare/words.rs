@@ -226,7 +226,7 @@ pub fn parts(compared: &Compared) -> Vec<TableSection> {
         ],
     });
 
-    let mut nodes: Vec<_> = compared.nodes.iter().map(|(name, a, b)| row(name, node(a), node(b))).collect();
+    let mut nodes: Vec<_> = compared.nodes.iter().map(|it| row(&it.name, node(&it.a), node(&it.b))).collect();
     if nodes.is_empty() {
         nodes.push(row("all", "the same".into(), "the same".into()));
     }

@@ -25,7 +25,7 @@ use vitrine_core::sim::timeline::{Comparison, Place};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::TapeItem;
 use vitrine_protocol::questions::compare::{
-    Compare, Compared, KeySample, Load, Node, OnVersion, Run, Says, Setting, Writes,
+    Compare, Compared, DifferingNode, KeySample, Load, Node, OnVersion, Run, Says, Setting, Writes,
 };
 use vitrine_protocol::shared::secrets::masked;
 use vitrine_protocol::shared::words;
@@ -134,7 +134,7 @@ fn compared(world_a: &World, world_b: &World, parted: Place, at_us: u64, before:
     let node = |difference: &vitrine_core::sim::timeline::compare::NodeDifference| {
         let a = node(world_a, &difference.a);
         let b = node(world_b, &difference.b);
-        (a != b).then(|| (difference.node.clone(), a, b))
+        (a != b).then(|| DifferingNode { name: difference.node.clone(), a, b })
     };
 
     Compared {

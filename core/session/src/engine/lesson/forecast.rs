@@ -14,8 +14,7 @@ const AHEAD_US_MAX: u64 = 600_000_000;
 
 /// A prediction that starts when a wait begins.
 pub(super) struct Forecast {
-    /// See [`basis`].
-    basis: (usize, usize, u64),
+    basis: Basis,
     since_us: u64,
     events_before: u64,
     /// The copies of the world and the step; `None` once they have finished or given up.
@@ -24,10 +23,16 @@ pub(super) struct Forecast {
     held_us: Option<u64>,
 }
 
-/// Returns the values that invalidate a forecast when they change: the step, the action count, and the number
-/// of jumps in time.
-fn basis(step: &StepRun, time: &Timeline) -> (usize, usize, u64) {
-    (step.number, time.world().op_log().len(), time.travels())
+/// The values that invalidate a forecast when they change.
+#[derive(PartialEq)]
+struct Basis {
+    step: usize,
+    op_count: usize,
+    seek_count: u64,
+}
+
+fn basis(step: &StepRun, time: &Timeline) -> Basis {
+    Basis { step: step.number, op_count: time.world().op_log().len(), seek_count: time.travels() }
 }
 
 impl Forecast {

@@ -21,7 +21,7 @@ fn a_copied_dump_is_what_the_node_has() {
     let (mut files, state) = bring(&[("dump.rdb", &dump)]);
     assert!(state.files[0].says.contains("a dump of Redis 7.0.15") && state.files[0].usable, "{state:?}");
     assert!(matches!(&state.offers[..], [OfferSeen::Keys { paths }] if paths == &["dump.rdb"]), "{state:?}");
-    assert_eq!(state.data.unwrap().types[0].1, keys);
+    assert_eq!(state.data.unwrap().types[0].keys, keys);
     let mut engine = open(&mut files).unwrap();
     started(&mut engine);
     assert_eq!(engine.state().cluster.nodes[0].keys, keys);

@@ -9,7 +9,7 @@ mod export;
 pub use export::{Export, ExportError};
 
 use crate::storage::durable_snapshot::FileRecord;
-use crate::storage::records::{Meta, Records};
+use crate::storage::records::{BlockRecord, Meta, Records};
 use crate::storage::{DATABASE, VERSION, WORLD};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -102,8 +102,8 @@ pub fn is_backup(text: &str) -> bool {
 /// Serializes the records.
 pub fn to_text(records: &Records) -> String {
     let mut encoder = Encoder::new(records.meta.as_ref());
-    for ((file_id, index), bytes) in &records.blocks {
-        encoder.add_block(*file_id, *index, bytes);
+    for block in &records.blocks {
+        encoder.add_block(block.file_id, block.index, &block.bytes);
     }
     encoder.finish(&records.names);
     encoder.text
@@ -137,9 +137,9 @@ pub fn from_text(text: &str) -> Result<Records, BackupError> {
             index,
             cause,
         })?;
-        records.blocks.push(((file_id, index), bytes));
+        records.blocks.push(BlockRecord { file_id, index, bytes });
     }
-    records.blocks.order_by_key(|(key, _)| *key);
+    records.blocks.order_by_key(|block| (block.file_id, block.index));
     Ok(records)
 }
 
