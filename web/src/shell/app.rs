@@ -32,7 +32,7 @@ use crate::state::journal::JournaledStorage;
 use crate::state::lessons::Lessons;
 use crate::state::lessons::opening::Moment;
 use crate::state::notice::Notice;
-use crate::state::overlays::{Overlays, Sheet};
+use crate::state::overlays::{OpenMenu, Overlays, Sheet};
 use crate::state::pacing::FramePacing;
 use crate::state::packets::Packets;
 use crate::state::restart::{Cause, Restart};
@@ -611,7 +611,7 @@ impl App {
                 switch_text_size();
                 return false;
             }
-            Act::Menu(target, x, y) => self.overlays.menu = Some((target, x, y)),
+            Act::Menu(target, x, y) => self.overlays.menu = Some(OpenMenu { target, x, y }),
             Act::CloseMenu => self.overlays.menu = None,
             Act::Why(about) => self.overlays.ask_why(about),
             Act::Call(picked) => self.overlays.pick_call(picked),

@@ -40,7 +40,7 @@ use crate::shell::app::App;
 use crate::state::act::Act;
 use crate::state::lessons::OpenLesson;
 use crate::state::notice::Notice;
-use crate::state::overlays::Sheet;
+use crate::state::overlays::{OpenMenu, Sheet};
 use crate::state::tools::Tool;
 use crate::widgets::dock::{Edge, Resizer};
 use crate::widgets::tip;
@@ -64,7 +64,7 @@ pub fn view(app: &App, act: &Callback<Act>) -> Html {
             </div>
             { simulator(app, act) }
         </div>
-        if let Some((target, x, y)) = app.overlays.menu {
+        if let Some(OpenMenu { target, x, y }) = app.overlays.menu {
             <div class="scrim" onclick={close.clone()} oncontextmenu={close}></div>
             <menu::Menu key={format!("{target:?}")} {target} {x} {y} cluster={app.world.cluster.clone()} boot={app.world.boot_now.clone()}
                 tenths={app.clock.now_us / 100_000} beat={app.clock.beat} act={act.clone()} />

@@ -87,7 +87,8 @@ pub fn Inspector(props: &Props) -> Html {
     let Some((i, node)) =
         props.selected.and_then(|i| Some((usize::from(i), props.cluster.nodes.get(usize::from(i))?)))
     else {
-        let mut view = overview::view(&props.cluster, !props.slots, props.playing, props.beat, act);
+        let map = (!props.slots).then_some(overview::MapClock { playing: props.playing, beat: props.beat });
+        let mut view = overview::view(&props.cluster, map, act);
         if props.cluster.kubernetes.is_some() {
             view = pods::overview(&props.cluster, view, props.playing, props.beat, act);
         }

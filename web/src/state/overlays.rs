@@ -8,8 +8,7 @@ use vitrine_protocol::model::NodeIndex;
 
 #[derive(Default)]
 pub struct Overlays {
-    /// The context menu's target, and the x and y at which it was opened.
-    pub menu: Option<(MenuTarget, i32, i32)>,
+    pub menu: Option<OpenMenu>,
     pub sheet: Option<Sheet>,
     pub slot_map: bool,
     pub compare: bool,
@@ -132,6 +131,14 @@ pub enum Sheet {
     /// All lessons.
     Lessons,
     Teach(crate::state::teaching::TeachSheet),
+}
+
+/// A context menu, with the position at which it was opened.
+#[derive(Clone, Copy)]
+pub struct OpenMenu {
+    pub target: MenuTarget,
+    pub x: i32,
+    pub y: i32,
 }
 
 /// What a context menu is about.

@@ -18,12 +18,18 @@ pub enum Side {
     Right,
 }
 
+/// A part of the row at `y`.
+struct RowSpan {
+    y: f64,
+    left: f64,
+    right: f64,
+}
+
 /// The placed labels. Callers add the most important first.
 pub struct Labels {
     /// The left and right limits for all labels.
     ends: (f64, f64),
-    /// The occupied spans, each as (row's y, left x, right x).
-    taken: Vec<(f64, f64, f64)>,
+    taken: Vec<RowSpan>,
     drawn: Vec<Html>,
 }
 
@@ -34,7 +40,7 @@ impl Labels {
 
     /// Keeps a stretch of a row free.
     pub fn reserve(&mut self, y: f64, from: f64, to: f64) {
-        self.taken.push((y, from, to));
+        self.taken.push(RowSpan { y, left: from, right: to });
     }
 
     /// Places text on the first of `sides` that has room. Returns false if none has.
@@ -48,13 +54,12 @@ impl Labels {
         let gap = if text.contains(' ') { PHRASE_GAP } else { GAP };
         let is_free = |side: &&Side| {
             let from = left_end(side);
-            let touches = |&(row, left, right): &(f64, f64, f64)| {
-                row == y && from < right + gap && left < from + len + gap
-            };
+            let touches =
+                |span: &RowSpan| span.y == y && from < span.right + gap && span.left < from + len + gap;
             from >= self.ends.0 && from + len <= self.ends.1 && !self.taken.iter().any(touches)
         };
         let Some(side) = sides.iter().find(is_free).filter(|_| !text.is_empty()) else { return false };
-        self.taken.push((y, left_end(side), left_end(side) + len));
+        self.taken.push(RowSpan { y, left: left_end(side), right: left_end(side) + len });
         self.drawn.push(match side {
             Side::Middle => draw::centred(class, x, y, text),
             Side::Left => draw::right(class, x - ASIDE, y, text),

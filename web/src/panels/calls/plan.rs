@@ -25,6 +25,14 @@ pub struct Rows {
 const ROOMY: Rows = Rows { lanes: [82.0, 164.0], is_roomy: true, height: 204.0 };
 const TIGHT: Rows = Rows { lanes: [53.0, 109.0], is_roomy: false, height: 146.0 };
 
+#[derive(Clone, Copy)]
+pub struct PlanOptions {
+    /// Whether the caller has code to show.
+    pub has_code: bool,
+    /// For projectors and print.
+    pub large: bool,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Plan {
     /// The width and height left for the diagram, in pixels. `None` if only the lanes fit, as on a phone.
@@ -38,17 +46,16 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Returns the layout for a size in pixels, or `None` if it is too low. `large` is for projectors and
-    /// print.
-    pub fn of((width, height): (f64, f64), has_code: bool, large: bool) -> Option<Plan> {
-        let base_size = if large { (760.0, 500.0) } else { (1000.0, 574.0) };
+    /// Returns the layout for a size in pixels, or `None` if it is too low.
+    pub fn of((width, height): (f64, f64), options: PlanOptions) -> Option<Plan> {
+        let base_size = if options.large { (760.0, 500.0) } else { (1000.0, 574.0) };
         let scale = (width / base_size.0).min(height / base_size.1).clamp(1.0, 1.8);
 
         // The height that remains for the diagram decides between the roomy and the tight lanes.
         let left = |rows: Rows| height - BAR - rows.height * scale;
         let is_alone = width < 560.0 || left(TIGHT) < 72.0;
         let rows = if left(ROOMY) >= if is_alone { 0.0 } else { 230.0 } { ROOMY } else { TIGHT };
-        let has_code = has_code && !is_alone;
+        let has_code = options.has_code && !is_alone;
         let drawing = (if has_code { width * DRAWING_SHARE } else { width }, left(rows));
 
         // Scale down if the area is slightly too low.

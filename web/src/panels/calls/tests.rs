@@ -1,6 +1,6 @@
 //! What the lanes and "Why?" say of the calls of workloads and terminals.
 
-use super::plan::Plan;
+use super::plan::{Plan, PlanOptions};
 use super::{story, words};
 use vitrine_core::sim::calls::{Ending, Outcome, Step, Waits};
 use vitrine_protocol::ToEngine;
@@ -159,11 +159,12 @@ fn a_run_of_retries_has_one_label() {
 
 #[test]
 fn a_phone_shows_only_the_lanes_and_a_very_low_stage_none() {
-    let laptop = Plan::of((1120.0, 574.0), true, false).unwrap();
+    let options = PlanOptions { has_code: true, large: false };
+    let laptop = Plan::of((1120.0, 574.0), options).unwrap();
     assert!(
         laptop.has_code && laptop.rows.is_roomy && laptop.drawing.is_some_and(|(_, height)| height > 230.0)
     );
-    let phone = Plan::of((390.0, 344.0), true, false).unwrap();
+    let phone = Plan::of((390.0, 344.0), options).unwrap();
     assert!(!phone.has_code && phone.drawing.is_none() && phone.scale == 1.0);
-    assert_eq!(Plan::of((390.0, 120.0), true, false), None);
+    assert_eq!(Plan::of((390.0, 120.0), options), None);
 }

@@ -5,7 +5,7 @@
 //! the highlighted one. The diagram calls `use_calls` on every render, and passes the result to `view`.
 
 use super::code::Code;
-use super::plan::Plan;
+use super::plan::{Plan, PlanOptions};
 use super::{lanes, words};
 use crate::browser::events::value_of;
 use crate::panels::stage::{Props, fit, large};
@@ -90,7 +90,8 @@ pub fn use_calls(props: &Props, selected: Option<Diagram>) -> Calls {
     let caller = callers.iter().find(|caller| Some(caller.client) == choice.client).or(callers.first());
     let stage = fit::use_box();
     let large = large::use_setting().large;
-    let plan = caller.and_then(|caller| Plan::of(stage, caller.kind == CallerKind::Code, large));
+    let plan = caller
+        .and_then(|caller| Plan::of(stage, PlanOptions { has_code: caller.kind == CallerKind::Code, large }));
     let is_wanted = caller.is_some() && selected.map_or(code.is_some(), |it| it == Diagram::Calls);
     let shown = plan.filter(|_| is_wanted);
 

@@ -11,8 +11,14 @@ use vitrine_protocol::model::{Cluster, NodeIndex, Process, SLOTS};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
-/// Renders the overview. `map` says whether to include the slot map, which alone uses `playing` and `beat`.
-pub fn view(c: &Shared<Cluster>, map: bool, playing: bool, beat: u64, act: &Callback<Act>) -> Html {
+/// The state of the clock, as the slot map needs it.
+pub struct MapClock {
+    pub playing: bool,
+    pub beat: u64,
+}
+
+/// Renders the overview. It includes the slot map if `map` is given.
+pub fn view(c: &Shared<Cluster>, map: Option<MapClock>, act: &Callback<Act>) -> Html {
     // The table has a row for each owner of slots. Without Redis Cluster (`outside`), it has one for each
     // master.
     let outside = c.is_outside();
@@ -61,7 +67,7 @@ pub fn view(c: &Shared<Cluster>, map: bool, playing: bool, beat: u64, act: &Call
             if owners.is_empty() { <p class="empty">{ "No slot has an owner yet." }</p> }
             if !outside {
                 <div class="h3">{ "Slots by owner" }<button class="btn btn--sm" onclick={act.reform(|_: MouseEvent| Act::Slots(true))}>{ "Enlarge" }</button></div>
-                if map { <SlotMap key={world(c)} cluster={c.clone()} {playing} {beat} act={act.clone()} /> }
+                if let Some(MapClock { playing, beat }) = map { <SlotMap key={world(c)} cluster={c.clone()} {playing} {beat} act={act.clone()} /> }
             }
             <div class="h3">{ "Nodes" }<span>{ "address, role in its own view" }</span></div>
             <div class="rows">{ for c.present().map(|(i, n)| html! { <>

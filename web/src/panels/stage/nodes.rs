@@ -103,9 +103,15 @@ fn node(props: &Props, at: usize, name: &str) -> Html {
     }
 }
 
+#[derive(Clone, Copy)]
+enum Direction {
+    Forward,
+    Backward,
+}
+
 /// Returns the node that an arrow key focuses. Arrows move by angle among the masters or among the replicas.
 /// With `across` (Shift), they switch between the two groups.
-fn neighbour(layout: &Layout, from: usize, is_forward: bool, across: bool) -> Option<usize> {
+fn neighbour(layout: &Layout, from: usize, direction: Direction, across: bool) -> Option<usize> {
     let seats = &layout.seats;
     let is_wanted = |&i: &usize| seats[i].is_taken() && (seats[i].on_ring != seats[from].on_ring) == across;
     let mut all: Vec<usize> = (0..seats.len()).filter(is_wanted).collect();
@@ -115,7 +121,10 @@ fn neighbour(layout: &Layout, from: usize, is_forward: bool, across: bool) -> Op
     all.order_by(|&a, &b| rank(a).total_cmp(&rank(b)));
 
     // With `across`, the current node is not in the list, so the first entry is chosen: the nearest node.
-    let step = |here: usize| (here + if is_forward { 1 } else { all.len() - 1 }) % all.len();
+    let step = |here: usize| match direction {
+        Direction::Forward => (here + 1) % all.len(),
+        Direction::Backward => (here + all.len() - 1) % all.len(),
+    };
     all.get(all.iter().position(|&i| i == from).map_or(0, step)).copied()
 }
 
@@ -135,14 +144,14 @@ fn keys(props: &Props, index: NodeIndex, has_menu: bool) -> Callback<KeyboardEve
     let layout = props.layout.clone();
     let act = props.act.clone();
     Callback::from(move |e: KeyboardEvent| {
-        let is_forward = match e.key().as_str() {
+        let direction = match e.key().as_str() {
             "Enter" | " " => return act.emit(activated(&e, index, has_menu)),
-            "ArrowRight" | "ArrowDown" => true,
-            "ArrowLeft" | "ArrowUp" => false,
+            "ArrowRight" | "ArrowDown" => Direction::Forward,
+            "ArrowLeft" | "ArrowUp" => Direction::Backward,
             _ => return,
         };
         e.prevent_default();
-        if let Some(to) = neighbour(&layout, index.into(), is_forward, e.shift_key()) {
+        if let Some(to) = neighbour(&layout, index.into(), direction, e.shift_key()) {
             focus(&format!("node-{}", cluster.nodes[to].name));
         }
     })

@@ -72,8 +72,16 @@ fn place(event: &web_sys::MouseEvent) -> (f64, f64) {
 struct Gesture {
     /// The ID and viewport position of up to two pointers that are down.
     pointers: Vec<(i32, (f64, f64))>,
-    /// The gesture's initial position (as fractions of the visible area), zoom and pointer distance.
-    from: Option<((f64, f64), Zoom, f64)>,
+    start: Option<GestureStart>,
+}
+
+#[derive(Clone, Copy)]
+struct GestureStart {
+    /// The pointers' midpoint, as fractions of the visible area.
+    at: (f64, f64),
+    zoom: Zoom,
+    /// The distance between the pointers.
+    distance: f64,
 }
 
 impl Gesture {
@@ -89,7 +97,7 @@ impl Gesture {
     /// Restarts the gesture from the pointers' current positions.
     fn begin(&mut self, event: &web_sys::Event, zoom: Zoom, whole: View) {
         let (at, distance) = self.at();
-        self.from = share_at(event, at, zoom.of(whole)).map(|share| (share, zoom, distance));
+        self.start = share_at(event, at, zoom.of(whole)).map(|at| GestureStart { at, zoom, distance });
     }
 }
 
@@ -124,7 +132,7 @@ pub fn use_zoom(whole: View) -> Looking {
             }
             // A single pointer pans only from the background. Two fingers zoom from anywhere.
             if e.is_primary() && !is_on_background(&e) {
-                gesture.from = None;
+                gesture.start = None;
             }
         })
     };
@@ -140,17 +148,18 @@ pub fn use_zoom(whole: View) -> Looking {
                 return;
             }
             let (at, distance) = gesture.at();
-            if let Some((from, start_zoom, start_distance)) = gesture.from
-                && let Some(at) = share_at(&e, at, start_zoom.of(whole))
+            if let Some(start) = gesture.start
+                && let Some(at) = share_at(&e, at, start.zoom.of(whole))
             {
+                let moved = (at.0 - start.at.0, at.1 - start.at.1);
                 // Capture the pointer, so that the drag causes no click and can continue outside the diagram.
-                if (start_distance > 0.0 || (at.0 - from.0).hypot(at.1 - from.1) > DRAG_THRESHOLD)
+                if (start.distance > 0.0 || moved.0.hypot(moved.1) > DRAG_THRESHOLD)
                     && let Some(scene) = scene(&e)
                 {
                     let _ = scene.set_pointer_capture(e.pointer_id());
                 }
-                let factor = if start_distance > 0.0 { distance / start_distance } else { 1.0 };
-                zoom.set(start_zoom.moved((at.0 - from.0, at.1 - from.1)).nearer(factor, at));
+                let factor = if start.distance > 0.0 { distance / start.distance } else { 1.0 };
+                zoom.set(start.zoom.moved(moved).nearer(factor, at));
             }
         })
     };
