@@ -274,7 +274,7 @@ impl Watch {
     fn on_disk(&mut self, hosts: &Hosts, index: NodeId, op: OpId, request: &DiskRequest) {
         let process = hosts.procs[index].starts;
         if let Some(ledger) = self.ledger_now(hosts) {
-            ledger.asked(index, DiskOp { process, id: op }, request);
+            ledger.disk_requested(index, DiskOp { process, id: op }, request);
         }
     }
 
@@ -288,7 +288,7 @@ impl Watch {
         }
         if let Some(ledger) = &mut self.ledger {
             ledger.at(now.0, now.1);
-            ledger.done(index, &process.disk, done);
+            ledger.disk_completed(index, &process.disk, done);
         }
     }
 
@@ -305,7 +305,7 @@ impl Watch {
 
         if let Some(ledger) = &mut self.ledger {
             ledger.at(now.0, now.1);
-            ledger.look(index, node, follows);
+            ledger.turn_ended(index, node, follows);
             if ledger.trim_due() {
                 let net = &hosts.net;
                 ledger.trim(&hosts.procs, |conn| {

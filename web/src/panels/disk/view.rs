@@ -282,11 +282,14 @@ fn records_around_cut(records: &[Record], cut: u64, durable: u64, pick: &Callbac
     html! {
         <ol class="cmds">{ for shown.map(|(i, record)| {
             let from = record.from;
-            let (class, state) = match () {
-                () if record.to <= durable => ("", "durable"),
-                () if record.to <= cut => ("", "kept"),
-                () if from < cut => ("gone", "torn"),
-                () => ("gone", "gone"),
+            let (class, state) = if record.to <= durable {
+                ("", "durable")
+            } else if record.to <= cut {
+                ("", "kept")
+            } else if from < cut {
+                ("gone", "torn")
+            } else {
+                ("gone", "gone")
             };
             html! { <>if i == place && i > 0 { <li class="cutrow" aria-label="the cut"></li> }
                 <li {class}><span>{ words::thousands(from) }</span><button onclick={pick.reform(move |_: MouseEvent| from)}>{ &record.label }</button><span class="st">{ state }</span></li></> }

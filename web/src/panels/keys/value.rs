@@ -219,14 +219,16 @@ fn edit_form(props: &Props, page: &ValuePage, draft: &UseStateHandle<Draft>) -> 
     };
     let b = draft.b.clone();
     let missing = (!edit.a.is_empty() && a.is_empty()) || (!edit.b.is_empty() && b.is_empty());
-    let hint = match () {
-        () if edit.a.is_empty() || edit.of.is_none() => "",
-        () if escapes => "Same notation as the values above: \\x00 and \\n are escapes, \\\\ is a backslash.",
-        () if a.contains('\\') || b.contains('\\') => {
-            "Used as typed, including backslashes. In \"double quotes\", \\x00 and \\n are escapes."
-        }
-        () if missing => "Type \"\" for an empty string.",
-        () => "",
+    let hint = if edit.a.is_empty() || edit.of.is_none() {
+        ""
+    } else if escapes {
+        "Same notation as the values above: \\x00 and \\n are escapes, \\\\ is a backslash."
+    } else if a.contains('\\') || b.contains('\\') {
+        "Used as typed, including backslashes. In \"double quotes\", \\x00 and \\n are escapes."
+    } else if missing {
+        "Type \"\" for an empty string."
+    } else {
+        ""
     };
 
     let word = |text: &str| words::cli_word(text, escapes);

@@ -20,6 +20,7 @@ use super::trial::{Part, Trial};
 use crate::config::{Config, VersionedConfig};
 use crate::host::{DiskReply, OpId};
 use crate::node::{Node, ReplayUser};
+use crate::note::Source;
 use crate::persist::aof::manifest::Manifest;
 use crate::sim::compat::stored;
 use crate::sim::machines::content::Content;
@@ -323,9 +324,9 @@ impl Files {
         forecast.apply(holding, &parts, config, user.as_ref(), self.databases_max)
     }
 
-    /// Returns the changes that a node loads from its AOF (if `aof`) or RDB file, or `None` if it refuses the
-    /// files.
-    pub fn load(&self, disk: &Disk, node: &Node, aof: bool) -> Option<Holding> {
+    /// Returns the changes that a node loads from its AOF or RDB file, or `None` if it refuses the files.
+    pub fn load(&self, disk: &Disk, node: &Node, source: Source) -> Option<Holding> {
+        let aof = source == Source::Aof;
         let view_cache = &self.view_cache[View::Cache as usize];
         view_cache.borrow_mut().forecast.skipped.clear();
         let parts = self.parts(disk, View::Cache, node.config(), aof)?;

@@ -20,7 +20,7 @@
 
 use super::archive::{Archive, Gone, LISTED_MAX, LOSSES_MAX, ListedWrite};
 use super::cause::{CauseKind, Found};
-use super::follow::Known;
+use super::follow::NodeState;
 use super::holding::{Holding, KeyId, LineId, Pos};
 use super::lines::{Block, Detail, KEYS_MAX, Piece, Write};
 use super::moves::{Moves, Route};
@@ -145,14 +145,14 @@ impl<'a> Fold<'a> {
         let survey = Survey::new(ledger, procs);
         let mut holdings: Vec<Holding> =
             survey.datasets.iter().map(|dataset| dataset.holding.clone()).collect();
-        holdings.extend(ledger.nodes.iter().flat_map(Known::holdings_at_rest));
+        holdings.extend(ledger.nodes.iter().flat_map(NodeState::holdings_at_rest));
         holdings.extend(ledger.shipped.values().map(|(_, holding)| holding.clone()));
         holdings.extend(ledger.transfers.values().flat_map(super::transfers::Transfer::holdings));
         let intact: Vec<Holding> =
             holdings.iter().filter_map(|holding| Some(holding.spoiled.as_ref()?.intact.clone())).collect();
         holdings.extend(intact);
 
-        let streams = ledger.nodes.iter().map(Known::stream);
+        let streams = ledger.nodes.iter().map(NodeState::stream);
         let parent_lines = streams.clone().filter_map(|line| Some(ledger.lines.all[line].continues?.line));
         Fold {
             borders: holdings.iter().flat_map(Holding::borders).collect(),
@@ -287,8 +287,8 @@ impl Ledger {
 
     /// Returns true if enough history has accumulated for a fold.
     pub(super) fn needs_fold(&self) -> bool {
-        self.now.0 >= self.archive.folded_us + PERIOD_US
-            && self.now.0 > UNFOLDED_US
+        self.now_us >= self.archive.folded_us + PERIOD_US
+            && self.now_us > UNFOLDED_US
             && (self.past.all.len().max(self.lines.new_since_fold()) > 2 * self.kept_events()
                 || self.lines.old_counts() > self.archive.counts + COUNTS_MAX.max(self.archive.counts))
     }
@@ -302,7 +302,7 @@ impl Ledger {
             return;
         }
 
-        let before_us = self.now.0.saturating_sub(age_us).max(self.archive.before_us);
+        let before_us = self.now_us.saturating_sub(age_us).max(self.archive.before_us);
         let mut fold = Fold::new(self, procs);
         fold.fold_blocks(before_us);
         fold.retire_lines();
@@ -327,7 +327,7 @@ impl Ledger {
         self.past.forget(before_us, self.kept_events(), causes.keys().copied());
 
         let mut archive =
-            Archive { gone: self.archive.gone.clone(), causes, folded_us: self.now.0, before_us, counts };
+            Archive { gone: self.archive.gone.clone(), causes, folded_us: self.now_us, before_us, counts };
         gone.into_iter().for_each(|gone| archive.add(gone));
         archive.thin(LOSSES_MAX);
         debug_assert_eq!(

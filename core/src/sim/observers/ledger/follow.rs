@@ -1,13 +1,19 @@
-//! Updates a node's datasets from the notes that it emits and from changes to its disk.
+//! Keeps the ledger's account of each node up to date: which changes are in its memory, and which in its files.
 //!
-//! A *dataset* is a node's memory, or what its files would restore. The ledger describes it by a `Holding`: a
-//! set of changes. Each change has a position on a *line*, usually its offset under a replication ID, and a
-//! `Span` is a range of positions. A *hop* is a change by which one key enters or leaves with its earlier
-//! writes, as in MIGRATE.
+//! The terms are those of the ledger's module comment, which follows one write through a failover. In short,
+//! every change has a position on a *line*, usually its offset under a replication ID. A `Span` is a range of
+//! positions, and a `Holding` is a set of spans, such as everything in one node's memory.
 //!
-//! A *note* is the engine's report that data has moved. For example, a SET emits `Changed` on the master and
-//! `Applied` on the replica, and each adds the write's position to that node's memory. Events that remove
-//! changes are recorded, so that `cause.rs` can explain a loss. `index` is always a node's number.
+//! There are two inputs:
+//!
+//! - The engine emits a `Note` whenever data moves. A SET emits `Changed` on the master and `Applied` on the
+//!   replica, and each adds the write's position to that node's memory.
+//! - The world reports disk operations, changes to a disk from outside, and the end of a process.
+//!
+//! Whenever a holding shrinks, the event goes into the history from which `cause.rs` explains a loss.
+//!
+//! Positions describe whole streams, but sometimes a single key moves, as in MIGRATE. That is recorded as a
+//! *hop*: a change by which the key enters or leaves a node together with its earlier writes (`moves.rs`).
 
 use super::defects::Skipped;
 use super::dumps::fingerprint;
@@ -40,11 +46,18 @@ pub(crate) struct Sender {
     pub client: ClientId,
 }
 
-index_by!(NodeId, Known);
+/// Whether a key enters or leaves a node's memory.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Arrives,
+    Leaves,
+}
+
+index_by!(NodeId, NodeState);
 
 /// The ledger's state for one node.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Known {
+pub(super) struct NodeState {
     /// The changes in its memory. Empty while there is no process, and until loading has finished.
     pub memory: Holding,
     pub files: Files,
@@ -78,8 +91,9 @@ pub(super) struct Known {
     flushed: Holding,
 }
 
-impl Known {
-    /// Returns the holdings outside its three datasets that may still reach one.
+impl NodeState {
+    /// Returns the copies of data that a start would not load now, but that may be loaded later. Examples are a
+    /// snapshot that is still being written, and one on its way to a replica.
     pub fn holdings_at_rest(&self) -> impl Iterator<Item = Holding> {
         let sent = self.sent.last().map(|(_, holding)| holding);
         self.files
@@ -92,7 +106,7 @@ impl Known {
         self.stream
     }
 
-    /// Forgets the changes on retired lines, whose writes `fold.rs` has moved elsewhere.
+    /// Forgets the changes on *retired* lines: old ones whose writes `fold.rs` has summarized on another line.
     pub fn forget_retired(&mut self, lines: &Lines) {
         self.memory.forget(|line| lines.is_retired(line));
         self.rejected.forget(|line| lines.is_retired(line));
@@ -101,7 +115,7 @@ impl Known {
         }
     }
 
-    /// Classifies the files that a restart would read. `restored` is the result of [`Files::restorable`].
+    /// Classifies the files that a restart would read, for the explanation of a loss. `restored` is the result of [`Files::restorable`].
     fn reads(&self, disk: &Disk, restored: Option<&Holding>) -> Reads {
         let Some(conf) = self.files.conf(disk, View::Cache) else { return Reads::Nothing };
         match restored {
@@ -119,16 +133,16 @@ impl Ledger {
     /// Records a process that starts, or that already runs when the ledger is enabled. Its existing data is
     /// not tracked.
     pub(crate) fn started(&mut self, index: NodeId, node: &Node, follows: Option<NodeId>) {
-        self.nodes[index].started_us = self.now.0;
+        self.nodes[index].started_us = self.now_us;
         self.nodes[index].files.started(node);
-        self.look(index, node, follows);
+        self.turn_ended(index, node, follows);
         if let Some(master) = follows.filter(|_| node.replication().link_up()) {
             self.record_event(index, What::Linked { master });
         }
     }
 
     /// Updates a node's state at the end of its turn.
-    pub(crate) fn look(&mut self, index: NodeId, node: &Node, follows: Option<NodeId>) {
+    pub(crate) fn turn_ended(&mut self, index: NodeId, node: &Node, follows: Option<NodeId>) {
         let node_state = &mut self.nodes[index];
         node_state.follows = follows.or(node_state.follows);
         node_state.writes_aof = node.aof_state() == AofState::On;
@@ -149,26 +163,36 @@ impl Ledger {
         let node_state = &mut self.nodes[index];
         let process = &procs[index];
         match note {
+            // The replication stream.
             Note::History { id, continues } => {
-                let continues = continues.map(|(older, at)| Pos { line: self.lines.named(&older), at });
+                let branch_point = continues.map(|(older, at)| Pos { line: self.lines.named(&older), at });
                 node_state.stream = self.lines.named(&id);
+
+                // The first report of where a line branches off stands. A line cannot branch off itself.
                 let line = &mut self.lines.all[node_state.stream];
-                line.continues = line.continues.or(continues.filter(|older| older.line != node_state.stream));
+                if line.continues.is_none() {
+                    line.continues = branch_point.filter(|point| point.line != node_state.stream);
+                }
             }
             Note::Changed(change) => self.changed(index, node, change, sender),
             Note::Applied { after, up_to, position } => {
+                // The start of this range may belong to the older line that the stream continues.
                 for span in self.lines.origins(Span { line: node_state.stream, after, up_to }) {
                     self.add(index, span, position);
                 }
             }
             Note::Rejected { after, up_to } => {
-                let spans = self.lines.origins(Span { line: node_state.stream, after, up_to });
-                spans.into_iter().for_each(|span| node_state.rejected.add(span));
+                for span in self.lines.origins(Span { line: node_state.stream, after, up_to }) {
+                    node_state.rejected.add(span);
+                }
             }
+
+            // Files and snapshots. A snapshot holds what is in memory when it is taken.
             Note::Appends { op, after, up_to } => {
                 node_state.files.plan_append(DiskOp { process: process.starts, id: op }, after, up_to)
             }
             Note::Rewrites => node_state.base = node_state.memory.clone(),
+            Note::SavesNextChange => node_state.saves_next_change = true,
             Note::SendsSnapshot { offset } => {
                 if node_state.sent.len() == SENT_MAX {
                     node_state.sent.drop_first();
@@ -182,12 +206,17 @@ impl Ledger {
                 self.nodes[index].incoming = self.snapshot_for(index, pos);
                 self.nodes[index].incoming_file = file;
             }
+
+            // Replacing the memory.
             Note::Emptied(why) => self.emptied(index, why),
             Note::Loaded(source) => self.loaded(index, node, &process.disk, source),
             Note::LoadedInPart(keys) => {
-                let in_files = node_state.files.load(&process.disk, node, false);
-                self.local_hop(index, keys.iter().map(KeyId::of), true, &in_files.unwrap_or_default());
+                // No span describes a part of a file, so each key that was read arrives by a hop.
+                let in_files = node_state.files.load(&process.disk, node, Source::Rdb).unwrap_or_default();
+                self.local_hop(index, keys.iter().map(KeyId::of), Direction::Arrives, &in_files);
             }
+
+            // Roles. A replica that restarts as a master has been promoted too.
             Note::StartedAsMaster if node_state.follows.is_some() => {
                 self.promoted(index, node.replication().offset)
             }
@@ -198,22 +227,27 @@ impl Ledger {
                     self.record_event(index, What::Linked { master });
                 }
             }
+
+            // Keys and slots that move.
             Note::Ships { key, checksum } => {
+                // `changed` recognizes the target's RESTORE by the key's name and the payload's checksum.
                 let ids = self.moves.with_former_names(std::slice::from_ref(&key), node.databases());
-                self.shipped.insert((key.1, checksum), (ids, node_state.memory.clone()));
+                let (_database, name) = key;
+                self.shipped.insert((name, checksum), (ids, node_state.memory.clone()));
             }
             Note::Dropped(keys) => self.dropped(index, self.moves.with_former_names(&keys, node.databases())),
             Note::Renamed { from, to } => self.moves.renamed(from, to),
-            Note::SavesNextChange => node_state.saves_next_change = true,
             Note::TookSlot { slot, from } => self.took_slot(procs, slot, &from),
             Note::DroppedEverywhere(changes) => self.dropped_everywhere(index, node, changes),
+
+            // Atomic slot migrations (`transfers.rs`).
             Note::Exports { job, keys } => self.export_began(index, node, job, &keys),
             Note::RefusedImport(change) => {
-                let span = self.place(index, &change);
+                let span = self.assign_position(index, &change);
                 self.import_refused(&change, span);
             }
             Note::Imported { job, from, slots, change } => {
-                let span = self.place(index, &change);
+                let span = self.assign_position(index, &change);
                 self.add(index, span, change.position);
                 self.record_lossy_import(&job, &process.name, node.version());
                 self.import_ended(procs, &job, &from, &slots, span.end());
@@ -221,20 +255,20 @@ impl Ledger {
         }
     }
 
-    /// Adds changes to a node's memory and, if there is a `position`, to its AOF buffer.
-    fn add(&mut self, index: NodeId, span: Span, position: Option<u64>) {
+    /// Adds changes to a node's memory. With an AOF, they also enter its buffer, and end at `aof_position`.
+    fn add(&mut self, index: NodeId, span: Span, aof_position: Option<u64>) {
         let node_state = &mut self.nodes[index];
         node_state.memory.add(span);
         if std::mem::take(&mut node_state.saves_next_change) {
             node_state.files.add_to_last_snapshot(span);
         }
-        if let Some(position) = position {
-            node_state.files.buffer(position, span);
+        if let Some(aof_position) = aof_position {
+            node_state.files.buffer(aof_position, span);
         }
     }
 
     /// Assigns a change its position on a line.
-    fn place(&mut self, index: NodeId, change: &Change) -> Span {
+    fn assign_position(&mut self, index: NodeId, change: &Change) -> Span {
         let in_stream = Pos { line: self.nodes[index].stream, at: change.offset };
         self.lines.place(index, change.streamed.then_some(in_stream))
     }
@@ -242,26 +276,34 @@ impl Ledger {
     /// Adds a change that a node has executed to its memory. It also becomes a write of the ledger, unless it
     /// only moves or copies existing data.
     fn changed(&mut self, index: NodeId, node: &Node, change: Change, sender: Option<Sender>) {
-        let span = self.place(index, &change);
+        let span = self.assign_position(index, &change);
         let node_state = &self.nodes[index];
         let pos = span.end();
+
+        // On the source of a MIGRATE, the keys that the target has accepted leave with this change.
         for key in self.moves.with_former_names(&change.moved, node.databases()) {
             self.moves.hop(key, Hop { pos, arrives: false }, &node_state.memory);
         }
         self.add(index, span, change.position);
 
-        if let Some(place) = &change.transferred {
-            self.transferred(place, change.key.as_ref().map(KeyId::of), span);
-            if place.arrives {
+        // During an atomic slot migration, the source forwards its writes. On the target, they are not new.
+        if let Some(transferred) = &change.transferred {
+            self.transferred(transferred, change.key.as_ref().map(KeyId::of), span);
+            if transferred.arrives {
                 return;
             }
         }
 
         // The RESTORE that MIGRATE sends is not a new write. It brings the key's earlier writes.
-        if let (Some((_, name)), Some(checksum), None) = (&change.key, change.checksum, sender)
+        if sender.is_none()
+            && let Some((_, name)) = &change.key
+            && let Some(checksum) = change.checksum
             && let Some((keys, from)) = self.shipped.remove(&(name.clone(), checksum))
         {
-            return keys.into_iter().for_each(|key| self.moves.hop(key, Hop { pos, arrives: true }, &from));
+            for key in keys {
+                self.moves.hop(key, Hop { pos, arrives: true }, &from);
+            }
+            return;
         }
 
         // `redis-cli --cluster add-node` copies the cluster's functions to the new node, even if there are none.
@@ -286,16 +328,23 @@ impl Ledger {
 
         let line = &mut self.lines.all[pos.line];
         line.clustered = node.config().cluster_enabled;
-        line.push(Write { at: pos.at, at_us: self.now.0, key, count: 0 }, detail);
-        self.newest = Some(WriteRef { pos, key, at_us: self.now.0 });
+        line.push(Write { at: pos.at, at_us: self.now_us, key, count: 0 }, detail);
+        self.newest = Some(WriteRef { pos, key, at_us: self.now_us });
         if let Some(Sender { conn, .. }) = sender {
             self.replies.entry(conn).or_default().executed.push(pos);
         }
     }
 
-    /// Records that keys enter (`arrives`) or leave a node's memory, with their writes in `from`. This
+    /// Records that keys enter or leave a node's memory, with their writes in `from`. This
     /// reaches no replica or file.
-    fn local_hop(&mut self, index: NodeId, keys: impl Iterator<Item = KeyId>, arrives: bool, from: &Holding) {
+    fn local_hop(
+        &mut self,
+        index: NodeId,
+        keys: impl Iterator<Item = KeyId>,
+        direction: Direction,
+        from: &Holding,
+    ) {
+        let arrives = direction == Direction::Arrives;
         let mut keys = keys.peekable();
         if keys.peek().is_some() {
             let span = self.lines.place(index, None);
@@ -316,10 +365,10 @@ impl Ledger {
     fn dropped(&mut self, index: NodeId, keys: OrdSet<KeyId>) {
         if let Some(values) = &mut self.values {
             values.dropped.extend(&keys);
-            values.first_dropped_us.entry(index).or_insert(self.now.0);
+            values.first_dropped_us.entry(index).or_insert(self.now_us);
         }
         let from = self.nodes[index].memory.clone();
-        self.local_hop(index, keys.into_iter(), false, &from);
+        self.local_hop(index, keys.into_iter(), Direction::Leaves, &from);
         let to = self.nodes[index].memory.clone();
         self.record_loss(index, from, to, End::SlotLost, Reads::Nothing);
     }
@@ -362,7 +411,9 @@ impl Ledger {
         let mut loaded = match source {
             Source::Socket => node_state.incoming.clone(),
             file => {
-                let loaded = node_state.files.load(disk, node, file == Source::Aof);
+                let loaded = node_state.files.load(disk, node, file);
+
+                // A known defect of the release can make the load skip changes (`defects.rs`).
                 let forecast = node_state.files.forecast();
                 self.has_skipped |= !forecast.skipped.is_empty();
                 if let Some(values) = &mut self.values {
@@ -377,8 +428,8 @@ impl Ledger {
 
         // A damaged key loses all its writes, and regains those from before the damage.
         if let Some(spoiled) = loaded.spoiled.take() {
-            self.local_hop(index, spoiled.keys.iter().copied(), false, &loaded);
-            self.local_hop(index, spoiled.keys.iter().copied(), true, &spoiled.intact);
+            self.local_hop(index, spoiled.keys.iter().copied(), Direction::Leaves, &loaded);
+            self.local_hop(index, spoiled.keys.iter().copied(), Direction::Arrives, &spoiled.intact);
             if let Some(values) = &mut self.values {
                 values.spoiled.extend(&spoiled.keys);
             }
@@ -407,6 +458,8 @@ impl Ledger {
                 &node_state.memory,
                 self.moves.with_former_names(&remaining_keys, node.databases()),
             );
+
+            // Functions belong to no slot. A node that has no other slot left stops serving them too.
             if me.slots.ranges().iter().all(|&range| range == (slot, slot)) {
                 self.moves.hand_over(KeyId::NONE.slot(), &node_state.memory, [KeyId::FUNCTIONS].into());
             }
@@ -415,14 +468,14 @@ impl Ledger {
 
     /// Appends an event to the history that explains losses.
     fn record_event(&mut self, node: NodeId, what: What) {
-        self.past.push(Happened { node, at_us: self.now.0, record: self.now.1, what });
+        self.past.push(Happened { node, at_us: self.now_us, record: self.last_record, what });
     }
 
-    /// Records that a dataset went from the changes `from` to `to`, if that lost any. A lost slot always
-    /// counts, because its keys leave by hops, which add positions.
+    /// Records that a dataset went from the changes `from` to `to`, if that lost any.
     fn record_loss(&mut self, index: NodeId, from: Holding, to: Holding, how: End, reads: Reads) {
+        // The deletion of a lost slot's keys is itself a change. So the holding grows, although writes are gone.
         if how == End::SlotLost || !to.covers(&from) {
-            let Known { follows, trouble, started_us, .. } = self.nodes[index];
+            let NodeState { follows, trouble, started_us, .. } = self.nodes[index];
             let was_master = follows.is_none();
             let skipped =
                 if reads == Reads::Nothing { Vec::new() } else { self.nodes[index].skipped.clone() };
@@ -434,7 +487,7 @@ impl Ledger {
     }
 
     /// Records which changes a new snapshot file will have.
-    pub(crate) fn asked(&mut self, index: NodeId, op: DiskOp, request: &DiskRequest) {
+    pub(crate) fn disk_requested(&mut self, index: NodeId, op: DiskOp, request: &DiskRequest) {
         let DiskRequest::Create { path } = request else { return };
         let node_state = &mut self.nodes[index];
         let snapshot = if node_state.incoming_file.as_ref() == Some(path) {
@@ -450,11 +503,11 @@ impl Ledger {
     }
 
     /// Records a completed disk operation.
-    pub(crate) fn done(&mut self, index: NodeId, disk: &Disk, done: &Completion) {
+    pub(crate) fn disk_completed(&mut self, index: NodeId, disk: &Disk, done: &Completion) {
         let node_state = &mut self.nodes[index];
         node_state.files.done(disk, done);
 
-        let refusal = |error| Some(Refusal { at_us: self.now.0, error });
+        let refusal = |error| Some(Refusal { at_us: self.now_us, error });
         let is_aof = done.path.ends_with(".aof") || done.path.ends_with(".incr");
         let disk_lies = disk.trouble.fsync_lies || disk.trouble.renames_lost;
         match (done.op, &done.result) {
@@ -514,7 +567,7 @@ impl Ledger {
         let foreign = node_state.files.foreign(before);
         node_state.files.changed(before, disk, copy);
         if !node_state.files.foreign(disk).is_subset(&foreign) {
-            node_state.foreign_us = Some(self.now.0);
+            node_state.foreign_us = Some(self.now_us);
         }
 
         let to = node_state.files.restorable(disk, View::Cache);

@@ -103,7 +103,7 @@ use crate::sim::model::ids::NodeId;
 use crate::sim::processes::process::Process;
 use archive::Archive;
 use files::View;
-use follow::Known;
+use follow::NodeState;
 use holding::{Holding, KeyId, LineId, Pos};
 use lines::Lines;
 use moves::Moves;
@@ -152,7 +152,7 @@ impl Replies {
 pub struct Ledger {
     lines: Lines,
     /// What the ledger knows about each node, such as the writes in its memory and files.
-    nodes: Vec<Known>,
+    nodes: Vec<NodeState>,
     moves: Moves,
     past: Past,
     archive: Rc<Archive>,
@@ -176,8 +176,10 @@ pub struct Ledger {
     /// The write that a node reported last.
     newest: Option<WriteRef>,
     trimmed_us: u64,
-    /// The current virtual time in microseconds, and the number of the trace's last record.
-    now: (u64, u64),
+    /// The current virtual time.
+    now_us: u64,
+    /// The number of the trace's last record, to which a cause can point.
+    last_record: u64,
 }
 
 impl Ledger {
@@ -196,7 +198,7 @@ impl Ledger {
     }
 
     pub(crate) fn add_node(&mut self, process: &Process) {
-        let mut known = Known::default();
+        let mut known = NodeState::default();
         known.files.never_loaded = !process.kind.holds_data();
         self.nodes.push(known);
         self.lines.add_node();
@@ -209,7 +211,8 @@ impl Ledger {
 
     /// Sets the time and the last trace record for the calls that follow.
     pub(crate) fn at(&mut self, now_us: u64, record: u64) {
-        self.now = (now_us, record);
+        self.now_us = now_us;
+        self.last_record = record;
     }
 
     /// Records that a node has output `len` bytes of replies.
@@ -277,12 +280,12 @@ impl Ledger {
 
     /// Whether it is time for [`Ledger::trim`].
     pub(crate) fn trim_due(&self) -> bool {
-        self.now.0 >= self.trimmed_us + TRIM_PERIOD_US
+        self.now_us >= self.trimmed_us + TRIM_PERIOD_US
     }
 
     /// Forgets closed connections, removed files and the details of writes that are everywhere, and counts old writes by key.
     pub(crate) fn trim(&mut self, procs: &[Process], open: impl Fn(ConnRef) -> bool) {
-        self.trimmed_us = self.now.0;
+        self.trimmed_us = self.now_us;
         self.replies.retain(|&conn, _| open(conn));
         self.forget_ended_transfers(procs);
         for (known, process) in self.nodes.iter_mut().zip(procs) {
@@ -305,7 +308,7 @@ impl Ledger {
             let mut borders = (*self.past.borders).clone();
             let in_transfer = self.transfers.values().flat_map(transfers::Transfer::holdings);
             // Data *at rest* is in no dataset but may still reach one, such as a snapshot sent to a replica.
-            let at_rest = self.nodes.iter().flat_map(Known::holdings_at_rest).chain(in_transfer);
+            let at_rest = self.nodes.iter().flat_map(NodeState::holdings_at_rest).chain(in_transfer);
             for holding in at_rest.chain(datasets.into_iter().map(|dataset| dataset.holding)) {
                 borders.extend(holding.borders());
             }
@@ -319,7 +322,7 @@ impl Ledger {
 
     /// Estimates the bytes of memory not shared with `other`.
     pub(crate) fn unshared(&self, other: Option<&Ledger>) -> usize {
-        let files = |(at, known): (usize, &Known)| {
+        let files = |(at, known): (usize, &NodeState)| {
             known.files.unshared(other.and_then(|other| Some(&other.nodes.get(at)?.files)))
         };
         self.lines.unshared(other.map(|other| &other.lines))

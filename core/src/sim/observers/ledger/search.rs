@@ -1,13 +1,15 @@
 //! Verifies the ledger against the actual data: each node's memory, and what a second node loads from its
-//! disk. This is called a *search*, because it looks for each write in the data.
+//! disk. This is called a *search*, because it looks for each write in the data. Only tests use it.
 //!
-//! A value does not show which writes produced it, so nodes record each key's value before (`found`) and
-//! after (`left`) every write. The writes that the ledger attributes to a dataset must form a *chain* that
-//! ends at the actual value. For example, three INCRs are none→1, 1→2 and 2→3. If the ledger says that a
-//! replica has all three but its value is 2, the ledger is wrong.
+//! A `Survey` is the ledger's account at one instant. Its *verdict* on a write names the datasets that have
+//! it, and its *owner*: the master that serves its key. The search makes three checks:
 //!
-//! A `Survey` is the ledger's account of all datasets at one instant. A `Route` is where a write was made,
-//! and where its key has migrated since.
+//! 1. **Datasets.** A value does not show which writes produced it, so nodes record each key's value before
+//!    (`found`) and after (`left`) every write. The writes that the ledger attributes to a dataset must form a
+//!    *chain* that ends at the actual value. For example, three INCRs are none→1, 1→2 and 2→3. If the ledger
+//!    says that a replica has all three but its value is 2, the ledger is wrong.
+//! 2. **Owners.** The owner must be a master that really serves the key.
+//! 3. **Totals.** The summary's counts must equal those of the verdicts on single writes.
 //!
 //! This works only if a key changes solely as the first key of a write. It does not support expiry, eviction
 //! or FLUSHALL, or an AOF replay in which the default user's ACL rejects some writes.
@@ -110,7 +112,9 @@ impl Watch {
             for step in steps {
                 let route = survey.ledger.moves.route(step.pos, id);
                 let verdict = survey.verdict_on(&route);
-                verdict.held.iter().for_each(|&dataset| chains.entry(dataset).or_default().push(step));
+                for &dataset in &verdict.held {
+                    chains.entry(dataset).or_default().push(step);
+                }
                 *counts.entry(verdict.status).or_default() +=
                     u64::from(values.acknowledged.contains(&step.pos));
                 if !survey.is_owner(&route, verdict.owner, &verdict.held, &owners) {
@@ -122,9 +126,10 @@ impl Watch {
                 }
             }
 
-            let Some((db, name)) =
-                key.as_ref().filter(|_| !values.spoiled.contains(&id) && !survey.spoiled.contains(&id))
-            else {
+            // Damage to a file gives a key a value that no write explains, whether a node has loaded that file
+            // already or only would after a restart.
+            let is_damaged = values.spoiled.contains(&id) || survey.spoiled.contains(&id);
+            let Some((db, name)) = key.as_ref().filter(|_| !is_damaged) else {
                 searched.left_out += steps.len() as u64;
                 continue;
             };
@@ -142,22 +147,20 @@ impl Watch {
                 {
                     searched.left_out += chain.len() as u64;
                 } else if let Err(why) = check_chain(&chain, value, steps) {
-                    let node = &hosts.procs[dataset.0].name;
-                    searched.differences.push(format!(
-                        "{} on {node} ({:?}): {why}",
-                        name.escape_ascii(),
-                        dataset.1
-                    ));
+                    let (node, kind) = *dataset;
+                    let node = &hosts.procs[node].name;
+                    searched.differences.push(format!("{} on {node} ({kind:?}): {why}", name.escape_ascii()));
                 }
             }
         }
 
-        // The summary counts whole groups, and must agree with the verdicts on single writes.
+        // For speed, the summary judges neighboring writes together. That must not change its counts.
         let summary = self.ledger_counts(hosts, clients)?;
         let risks = summary.risks.iter().map(|(&risk, &count)| (Status::AtRisk(risk), count));
         let mut summarized: OrdMap<Status, u64> =
             risks.chain([(Status::Safe, summary.safe), (Status::Lost, summary.lost)]).collect();
-        [&mut summarized, &mut counts].into_iter().for_each(|counts| counts.retain(|_, count| *count > 0));
+        summarized.retain(|_, count| *count > 0);
+        counts.retain(|_, count| *count > 0);
         if summarized != counts {
             searched.differences.insert(
                 0,
@@ -184,6 +187,8 @@ impl Survey<'_> {
                 )),
             }
 
+            // Load the disk as a kill would leave it (`Cache`), and as a power loss would (`Durable`). The second
+            // disk has lost its unsynced bytes already, so both are read through the page cache.
             for (kind, disk) in
                 [(Holds::Cache, &process.disk), (Holds::Durable, &process.disk.after_power_loss())]
             {
@@ -214,8 +219,8 @@ impl Survey<'_> {
         std::iter::once(owner).chain(targets.map(|(index, _)| index)).collect()
     }
 
-    /// Returns true if the ledger's `owner` of a write serves its key. If any serving master has the write,
-    /// the owner must have it.
+    /// Returns true if the ledger has named the right `owner` for a write. `held` are the datasets that have the
+    /// write, and `of_slot` is the result of [`Self::real_owners`].
     fn is_owner(
         &self,
         route: &Route,
@@ -225,16 +230,24 @@ impl Survey<'_> {
     ) -> bool {
         let has = |node: &NodeId| held.contains(&(*node, Holds::Memory));
         let by_slot = self.ledger.lines.all[route.pos.line].clustered && route.key != KeyId::NONE;
-        if by_slot && !of_slot.is_empty() {
-            return owner == of_slot.iter().copied().find(has).or(of_slot.first().copied());
+
+        // In a cluster, the slot decides. During its migration, the owner is the side that has the write.
+        if by_slot && let Some(&slot_owner) = of_slot.first() {
+            return owner == Some(of_slot.iter().copied().find(has).unwrap_or(slot_owner));
         }
 
-        // A key in an unassigned slot can be served only by a standalone master.
-        let serving = masters(self.procs).filter(|(_, node)| !by_slot || node.cluster().is_none());
+        // Otherwise any master may serve the key, unless the Sentinels have replaced it. If the key's slot is
+        // unassigned, only a master outside of the cluster can.
+        let candidates = masters(self.procs).filter(|(_, node)| !by_slot || node.cluster().is_none());
         let serving: Vec<NodeId> =
-            serving.map(|(index, _)| index).filter(|&index| !self.is_replaced(index)).collect();
-        owner.is_none_or(|owner| serving.contains(&owner))
-            && owner.as_ref().is_some_and(has) == serving.iter().any(has)
+            candidates.map(|(index, _)| index).filter(|&index| !self.is_replaced(index)).collect();
+
+        // If one of them has the write, the owner must be one that has it.
+        let is_available = serving.iter().any(has);
+        match owner {
+            Some(owner) => serving.contains(&owner) && (has(&owner) || !is_available),
+            None => !is_available,
+        }
     }
 }
 
@@ -242,17 +255,24 @@ impl Survey<'_> {
 fn check_chain(chain: &[&ValueChange], value: Value, all: &[ValueChange]) -> Result<(), String> {
     let writer =
         |value: Value| all.iter().rfind(|step| step.left == value && value != NO_VALUE).map(|step| step.pos);
-    let first = chain.first().map_or(value, |step| step.found);
-    // The value before the first recorded write predates the ledger, so it needs no writer.
-    if let Some(pos) = writer(first).filter(|_| first != all[0].found) {
+
+    // The chain must begin with the value that the key had before all recorded writes. If it begins with the
+    // result of a write instead, that write is in the dataset too.
+    let initial = all[0].found;
+    let start = chain.first().map_or(value, |step| step.found);
+    if start != initial
+        && let Some(pos) = writer(start)
+    {
         return Err(format!("the write at {pos:?} is there, and the ledger does not say so"));
     }
+
     if let Some(pair) = chain.windows(2).find(|pair| pair[0].left != pair[1].found) {
         return Err(format!(
             "the write at {:?} did not find what the one at {:?} left",
             pair[1].pos, pair[0].pos
         ));
     }
+
     match chain.last() {
         Some(last) if last.left != value => {
             Err(format!("the value is from {:?}, and the ledger says from {:?}", writer(value), last.pos))

@@ -158,7 +158,7 @@ impl Ledger {
         let Some(transfer) = self.transfers.get(job).filter(|it| !it.refused.is_empty()) else { return };
         let why = Defect::ImportDropsRefusedWrites.describe(version);
         let text = format!("{target} took over the slot without the write: {why}");
-        let cause = Cause { kind: CauseKind::Discarded, at_us: self.now.0, record: self.now.1, text };
+        let cause = Cause { kind: CauseKind::Discarded, at_us: self.now_us, record: self.last_record, text };
         self.lossy_imports.push(LossyImport { refused: transfer.refused.clone(), cause });
     }
 

@@ -55,9 +55,9 @@ pub struct Plan {
     /// Each node's circle, by node index.
     pub seats: Vec<Seat>,
     /// For each node, the width of the label on its right, or 0 if there is no room.
-    pub words: Vec<f64>,
+    pub label_widths: Vec<f64>,
     /// For each dot without a label, the width of the name on its right. 0 for other nodes.
-    pub names: Vec<f64>,
+    pub name_widths: Vec<f64>,
     pub size: Size,
 }
 
@@ -95,10 +95,10 @@ impl Plan {
             .max(1);
         let r = (row_height / 2.0 - 9.0).min(width / max_per_cell as f64 / 2.0 - 8.0).clamp(6.0, 26.0);
 
-        let (mut seats, mut words) =
+        let (mut seats, mut label_widths) =
             (vec![Seat::none(NOWHERE); cluster.nodes.len()], vec![0.0; cluster.nodes.len()]);
         let size = size_of_discs(r);
-        let mut names = words.clone();
+        let mut name_widths = label_widths.clone();
         let y = |row: usize| room.top + HEAD + (row as f64 + 0.5) * row_height;
         for (row, at) in (0..rows.len()).flat_map(|row| (0..column_count).map(move |at| (row, at))) {
             let nodes = cell(&rows[row], at);
@@ -122,19 +122,19 @@ impl Plan {
                     in_bay: false,
                 };
 
-                words[node] = if label_width > 0.0 {
+                label_widths[node] = if label_width > 0.0 {
                     columns[at].x + (place + 1) as f64 * node_width - x - r - 20.0
                 } else {
                     0.0
                 };
                 if size == Size::S && label_width == 0.0 {
-                    names[node] = (node_width / 2.0 - seats[node].r - NAME_GAP - 2.0).max(0.0);
+                    name_widths[node] = (node_width / 2.0 - seats[node].r - NAME_GAP - 2.0).max(0.0);
                 }
             }
         }
 
         let rows = rows.into_iter().enumerate().map(|(row, nodes)| (nodes, y(row))).collect();
-        Plan { columns, rows, row_height, has_feet, seats, words, names, size }
+        Plan { columns, rows, row_height, has_feet, seats, label_widths, name_widths, size }
     }
 }
 
@@ -164,6 +164,6 @@ mod tests {
         };
         let plan = Plan::of(&room, &cluster);
         assert_eq!(plan.size, Size::S);
-        assert!(plan.names.iter().all(|&width| width >= 7.0 * SANS), "{:?}", plan.names);
+        assert!(plan.name_widths.iter().all(|&width| width >= 7.0 * SANS), "{:?}", plan.name_widths);
     }
 }

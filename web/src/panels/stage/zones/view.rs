@@ -21,76 +21,92 @@ use vitrine_protocol::model::{Cluster, LinkState, NodeIndex};
 use vitrine_protocol::shared::words::ranges;
 use yew::prelude::*;
 
-/// Draws the diagram below the cards of `clients` applications.
+/// The longest name that fits inside a node's circle, in characters.
+const INNER_NAME_LEN_MAX: usize = 4;
+
+/// Draws the diagram below the cards of `clients` applications. `room` is the available area, and `shown` has
+/// the details that a lesson has revealed.
 pub fn drawn(props: &Props, room: &Room, shown: Shown, clients: usize) -> Drawn {
-    let (cards, room) = &room.below_cards(&props.cluster, clients);
     let cluster = &*props.cluster;
-    let plan = Plan::of(room, cluster);
+    let (cards, room) = room.below_cards(&props.cluster, clients);
+    let plan = Plan::of(&room, cluster);
     let foretells = scene::foretells(props);
-    let names = short_names::of_nodes(cluster, 16);
 
-    let beside = |(at, &width): (usize, &f64)| {
-        let seat = &plan.seats[at];
-        let place = |dy: f64| (seat.at.x + seat.r + 16.0, seat.at.y + dy);
-        let mut lines = Labels::of(props, shown).state(at);
-        if plan.size == Size::S || names[at].chars().count() > 4 {
-            lines.insert(0, line("sc--strong", &[&names[at]]));
-        }
-        // The shard's line passes between the label's two lines of text.
-        let each = lines
-            .iter()
-            .zip([-8.0, 17.0])
-            .map(|(line, dy)| draw::label(&[draw::fitted(line, width)], place(dy), "start", width));
-        (width > 0.0).then(|| each.collect::<Html>())
-    };
-
+    // The nodes themselves are drawn by the caller, at the `seats` of the layout.
     let picture = html! { <>
         <g>{ for plan.columns.iter().enumerate().map(|(at, &area)| column(props, at, area, plan.has_feet && foretells)) }</g>
         <g>{ for plan.rows.iter().map(|(nodes, y)| row(cluster, &plan, nodes, *y, !room.narrow)) }</g>
-        <g>{ for plan.words.iter().enumerate().filter_map(beside) }{ names_of_dots(cluster, &plan) }</g>
+        <g>{ labels(props, &plan, shown) }{ names_of_dots(cluster, &plan) }</g>
     </> };
 
+    // Screen readers get the short state, which has no elapsed time and so does not change every moment.
     let spoken = cluster.zones.iter().map(|zone| {
         let names: Vec<&str> =
             zone.nodes.iter().map(|&node| cluster.nodes[node as usize].name.as_str()).collect();
-        format!("{}: {}; {}. ", title(zone), names.join(", "), words::state(cluster, zone, 0)[1])
+        let [_, short_state] = words::state(cluster, zone, 0);
+        format!("{}: {}; {short_state}. ", title(zone), names.join(", "))
     });
-
-    let heads = plan.columns.iter().zip(0..).take(cluster.zones.len()).filter(|_| shown.has(Detail::Faults));
 
     Drawn {
         picture,
         spoken: spoken.collect(),
-        links: heads
-            .map(|(&area, at)| {
-                head_button(
-                    props,
-                    (MenuTarget::Zone(at), format!("zone-{at}")),
-                    Rect { h: HEAD, ..area },
-                    &title(&cluster.zones[usize::from(at)]),
-                )
-            })
-            .collect(),
+        links: if shown.has(Detail::Faults) { head_buttons(props, &plan) } else { Html::default() },
         buttons: Html::default(),
         sentence: words::verdict(cluster).filter(|_| foretells).unwrap_or_default(),
-        cards: cards.clone(),
+        cards,
         command: false,
         layout: Shared::new(Layout { size: plan.size, ..room.layout(plan.seats, NOWHERE) }),
     }
 }
 
-/// Draws the names of nodes that are too small to contain them, above the row's line.
+/// Draws the state of each node that has room for a label on its right.
+fn labels(props: &Props, plan: &Plan, shown: Shown) -> Html {
+    let names = short_names::of_nodes(&props.cluster, 16);
+    let label = |(at, &width): (usize, &f64)| {
+        let seat = &plan.seats[at];
+        let mut lines = Labels::of(props, shown).state(at);
+        let has_name_inside = plan.size != Size::S && names[at].chars().count() <= INNER_NAME_LEN_MAX;
+        if !has_name_inside {
+            lines.insert(0, line("sc--strong", &[&names[at]]));
+        }
+
+        // There is room for two lines of text: one above the shard's line, and one below it.
+        let place = |dy: f64| (seat.at.x + seat.r + 16.0, seat.at.y + dy);
+        let each = lines.iter().zip([-8.0, 17.0]);
+        each.map(|(line, dy)| draw::label(&[draw::fitted(line, width)], place(dy), "start", width))
+            .collect::<Html>()
+    };
+    plan.label_widths.iter().enumerate().filter(|(_, width)| **width > 0.0).map(label).collect()
+}
+
+/// Draws only the name for each node that has no room for a label, and is too small to contain its name.
 fn names_of_dots(cluster: &Cluster, plan: &Plan) -> Html {
-    let named = || plan.names.iter().enumerate().filter(|(_, width)| **width >= 2.0 * SANS);
+    // `SANS` is the width of one character. All names are shortened to fit the narrowest place.
+    let named = || plan.name_widths.iter().enumerate().filter(|(_, width)| **width >= 2.0 * SANS);
     let Some(letters) = named().map(|(_, width)| (width / SANS) as usize).min() else {
         return Html::default();
     };
+
     let names = short_names::of_nodes(cluster, letters.max(3));
     let name = |(at, _): (usize, &f64)| {
         let seat = &plan.seats[at];
         left("sc--strong", seat.at.x + seat.r + NAME_GAP, seat.at.y - 4.0, names[at].clone())
     };
     named().map(name).collect()
+}
+
+/// Draws the button that opens each zone's menu. The column of nodes without a zone has none.
+fn head_buttons(props: &Props, plan: &Plan) -> Html {
+    let zones = props.cluster.zones.iter().zip(&plan.columns).zip(0..);
+    let buttons = zones.map(|((zone, &area), at)| {
+        head_button(
+            props,
+            (MenuTarget::Zone(at), format!("zone-{at}")),
+            Rect { h: HEAD, ..area },
+            &title(zone),
+        )
+    });
+    buttons.collect()
 }
 
 /// Picks a wording that fits the width. They are ordered from long to short.
@@ -109,7 +125,8 @@ fn column(props: &Props, at: usize, area: Rect, with_foot: bool) -> Html {
 
     let is_out = words::is_out(cluster, zone);
     let name = fit(&[title(zone), zone.name.clone()], inner.w * 0.88);
-    let [long, short] = words::state(cluster, zone, props.tenths * 100_000);
+    let now_us = props.tenths * 100_000;
+    let [long, short] = words::state(cluster, zone, now_us);
     let state = fit(&[long, short, String::new()], inner.w - draw::len(&name, SANS * 1.15) - 8.0);
     let is_fatal = cluster.zone_losses.get(at).is_some_and(|loss| !loss.is_survived());
     let top = area.bottom() - FOOT;
@@ -161,13 +178,15 @@ fn row(cluster: &Cluster, plan: &Plan, nodes: &[usize], y: f64, is_named: bool) 
     let owned = cluster.claims.iter().filter(|claim| claim.accepted && nodes.contains(&claim.node.into()));
     let slots: Vec<(u16, u16)> = owned.map(|claim| (claim.start, claim.end)).collect();
     let count: usize = slots.iter().map(|(first, last)| usize::from(last - first) + 1).sum();
-    let (name, note) = match () {
-        () if first.is_sentinel() => ("Sentinels".to_owned(), Vec::new()),
-        () if first.id.is_empty() => ("Servers".to_owned(), Vec::new()),
-        () if slots.is_empty() => (shard_title(cluster, nodes), vec!["no slots".to_owned()]),
-        () => {
-            (shard_title(cluster, nodes), vec![format!("slots {}", ranges(&slots)), format!("{count} slots")])
-        }
+    let (name, note) = if first.is_sentinel() {
+        ("Sentinels".to_owned(), Vec::new())
+    } else if first.id.is_empty() {
+        // Only the nodes of a Redis Cluster have an ID, and shards.
+        ("Servers".to_owned(), Vec::new())
+    } else if slots.is_empty() {
+        (shard_title(cluster, nodes), vec!["no slots".to_owned()])
+    } else {
+        (shard_title(cluster, nodes), vec![format!("slots {}", ranges(&slots)), format!("{count} slots")])
     };
     let is_roomy = plan.row_height >= 36.0;
 
