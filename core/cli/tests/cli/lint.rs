@@ -781,6 +781,8 @@ fn the_port_of_a_pod_decides_whether_it_needs_tls() {
     assert_eq!(errors_with(&both, "REDIS_URL: 'rediss://redis:6379'"), "app-tls");
     assert_eq!(errors_with(&both, "REDIS_URL: 'redis://redis:6379'"), "");
     assert_eq!(errors_with(&both, "REDIS_URL: 'rediss://redis:6381'"), "app-address");
+    let lacks_variables = both.clone() + "        envFrom: [{configMapRef: {name: missing}}]\n";
+    assert_eq!(errors_with(&lacks_variables, "REDIS_URL: 'redis://redis:7000'"), "");
     assert_eq!(errors_with(&both, "REDIS_URL: 'redis://redis:6380', REDIS_TLS: 'true'"), "");
 
     let only_tls = headless("--port, '0', --tls-port, '6380'");
@@ -850,19 +852,18 @@ fn a_kustomization_does_not_excuse_a_policy_that_blocks_the_application() {
     with(&ingress_policy("{port: 6379}"), "", 0, &[]);
 
     let for_team = ingress_policy("").replace("ports: []", "from: [{podSelector: {matchLabels: {team: a}}}]");
-    with(&for_team, "commonLabels: {team: a}", 0, &["doubtful-address app.yaml:4"]);
-    with(&for_team, "commonLabels: {team: b}", 2, &["uncertain-policy app.yaml:4"]);
+    with(&for_team, "commonLabels: {team: a}", 2, &["uncertain-policy app.yaml:4"]);
 }
 
 #[test]
-fn a_kustomization_excuses_an_address_only_if_it_repairs_it() {
+fn a_kustomization_does_not_excuse_an_address() {
     let server = stateful_set("");
     let with = |app: &str, more: &str, code: i32, finding: &str| {
         check_kustomized(&[("db.yaml", &server), ("app.yaml", app)], more, code, &[finding]);
     };
     let elsewhere = web_pod("REDIS_HOST: redis").replace("namespace: shop", "namespace: web");
     with(&elsewhere, "", 2, "uncertain-address app.yaml:4");
-    with(&elsewhere, "namespace: shop", 0, "doubtful-address app.yaml:4");
+    with(&elsewhere, "namespace: shop", 2, "uncertain-address app.yaml:4");
     with(&web_pod("REDIS_HOST: redis.web.svc"), "namespace: shop", 2, "uncertain-address app.yaml:4");
     with(&web_pod("REDIS_HOST: redis-7.redis"), "", 1, "app-address app.yaml:4");
 
@@ -873,7 +874,7 @@ fn a_kustomization_excuses_an_address_only_if_it_repairs_it() {
         + "---\napiVersion: v1\nkind: Service\nmetadata: {name: store, namespace: shop}\n\
            spec: {selector: {app: redis, team: a}, ports: [{port: 6379}]}\n";
     with(&for_team, "", 2, "uncertain-address app.yaml:4");
-    with(&for_team, "commonLabels: {team: a}", 0, "doubtful-address app.yaml:4");
+    with(&for_team, "commonLabels: {team: a}", 2, "uncertain-address app.yaml:4");
 }
 
 /// Returns the manifests of a master, its replica and a Sentinel `watch`, which monitors the master as `m`.

@@ -68,6 +68,8 @@ pub(super) fn check(platform: &impl Platform, application: &Application) -> Opti
         wanted.value,
         words::list(&Vec::from_iter(names))
     );
-    let is_client = (wanted.is_own || application.depends_on_server) && !application.is_tool();
+    // A shared file also reaches containers that have no use for Redis, such as a database.
+    let is_client = (wanted.is_own || application.depends_on_server || !application.is_bystander())
+        && !application.is_tool();
     Some(Failure::new(&classes::APP_ADDRESS, wanted, &text).certain_if(is_client))
 }

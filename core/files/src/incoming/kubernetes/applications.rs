@@ -7,12 +7,12 @@
 //! The `Draft` has the user's objects: `provided` are all of them, and `documents` those that are simulated. In this
 //! file, `client` is the object that has the application's container, and a `node` is a simulated server.
 //!
-//! The real cluster may differ from the files, so `certain_if` reduces a failure to a warning when in doubt:
+//! The real cluster may differ from the files, so a failure is not always an error:
 //!
-//! - `is_guessed`: the import has a gap, such as a missing object, that may itself cause the failure.
-//! - The namespace or the labels that a kustomization adds would repair it.
-//!
-//! If they would not, a failure that depends on namespaces or labels is an unknown beside a kustomization.
+//! - If the import has a gap that may itself cause the failure, such as a missing object, `certain_if` reduces it
+//!   to a warning.
+//! - Beside a kustomization, a failure that depends on namespaces or labels is an unknown. Kustomize also
+//!   rewrites selectors and policies, so only its output shows whether the address works.
 //!
 //! A server is an endpoint only if it `is_faithful`: it runs, and no gap may have changed its settings. TLS is
 //! such a gap, so for a server with a `tls-port` only the way to it and the use of TLS are checked.
@@ -20,10 +20,9 @@
 use super::super::application::{
     self, Address, Application, Endpoint, Failure, Link, Platform, SocketUsers, Variable, ports_of,
 };
-use super::documents::Document;
 use super::draft::Draft;
 use super::environment::{Environment, is_placeholder};
-use super::fidelity::{conf_with_tls, is_faithful, is_faithful_sentinel};
+use super::fidelity::{conf_with_tls, is_faithful, is_faithful_sentinel, lacks_input};
 use super::permissions::{run_as_user, server_user};
 use super::routes::{
     Block, Peer, TargetPort, find_block, has_plugin_policies, is_tcp, may_be_in, may_share_namespace,
@@ -43,7 +42,7 @@ use vitrine_core::sim::model::{Gap, GapClass};
 use vitrine_data::{NodeId, node_ids};
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::fields::{items, kind, name, number, text};
-use vitrine_kubernetes::manifest::{Labels, Site, Value};
+use vitrine_kubernetes::manifest::{Site, Value};
 
 type Endpoints = Result<Vec<Endpoint<NodeId>>, Failure>;
 
@@ -101,15 +100,9 @@ impl Cluster<'_> {
         self.draft.provided.iter().map(|it| &it.object).filter(|it| kind(it) == "Service")
     }
 
-    /// Returns the namespace and the pod labels of one of the provided objects, with what kustomizations add.
-    fn kustomized(&self, object: &Value) -> (&str, Labels) {
-        let document = self.draft.provided.iter().find(|it| it.object == *object);
-        document.map(|it| self.draft.kustomized(it)).unwrap_or_default()
-    }
-
     /// Turns a failure into the unknown `class` if there is a kustomization, which could still repair it.
     fn unknown_if_kustomized(&self, failure: Failure, class: &'static GapClass) -> Failure {
-        if self.draft.is_kustomized() { failure.with_class(class) } else { failure }
+        if self.draft.is_kustomized { failure.with_class(class) } else { failure }
     }
 
     /// Splits a DNS name into its parts. Returns `None` for a name outside of the cluster.
@@ -148,9 +141,7 @@ impl Cluster<'_> {
                 name(service),
                 namespace(service)
             );
-            let is_repaired =
-                self.kustomized(service).0 == wanted.namespace.unwrap_or(self.kustomized(client).0);
-            let failure = Failure::of_host(address, &why).certain_if(!is_repaired);
+            let failure = Failure::of_host(address, &why);
             return Some(self.unknown_if_kustomized(failure, &classes::UNCERTAIN_ADDRESS));
         }
         if wanted.namespace.is_some_and(|it| it != namespace(client) && it != "default") {
@@ -263,7 +254,8 @@ impl Cluster<'_> {
         let is_alone = self.world.workload_of(node).is_some_and(|(workload, own)| {
             workload.template.containers.iter().all(|it| it.name == own || it.image.contains("exporter"))
         });
-        let has_known_ports = is_faithful(self.world, node) || self.world.tls_port_of(node).is_some();
+        let has_known_ports = is_faithful(self.world, node)
+            || self.world.tls_port_of(node).is_some_and(|tls| tls.is_only_port || !lacks_input(self.world));
         is_alone && has_known_ports && self.world.spec(node).program.holds_data()
     }
 
@@ -292,14 +284,7 @@ impl Cluster<'_> {
             return Ok(());
         };
 
-        let (service_namespace, _) = self.kustomized(service);
-        let is_repaired = self.draft.provided.iter().any(|document| {
-            let (space, labels) = self.draft.kustomized(document);
-            !containers(&document.object).is_empty()
-                && selects(service, &labels)
-                && (space.is_empty() || service_namespace.is_empty() || space == service_namespace)
-        });
-        let failure = Failure::of_host(address, why).certain_if(self.is_exact() && !is_repaired);
+        let failure = Failure::of_host(address, why).certain_if(self.is_exact());
         Err(self.unknown_if_kustomized(failure, &classes::UNCERTAIN_ADDRESS))
     }
 
@@ -330,16 +315,7 @@ impl Cluster<'_> {
             }
         };
 
-        // Try again with what kustomizations add.
-        let is_server = |it: &&Document| runs_servers(&it.object) && name(&it.object) == workload.name;
-        let mut server_labels = pod.labels.clone();
-        server_labels.extend(all.iter().filter(is_server).flat_map(|it| self.draft.kustomized(it).1));
-        let (client_namespace, client_labels) = self.kustomized(client);
-        let source = Peer { namespace: client_namespace, labels: &client_labels };
-        let target = Peer { namespace: self.kustomized(service).0, labels: &server_labels };
-        let is_repaired = find_block(&self.draft.moved_policies(), &source, &target, &port, true).is_none();
-
-        let failure = Failure::of_host(address, &why).certain_if(!is_repaired && !has_plugin_policies(all));
+        let failure = Failure::of_host(address, &why).certain_if(!has_plugin_policies(all));
         Err(self.unknown_if_kustomized(failure, &classes::UNCERTAIN_POLICY))
     }
 

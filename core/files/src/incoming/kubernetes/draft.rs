@@ -1,16 +1,14 @@
 //! The state of one offer on its way from manifests to servers.
 
 use super::documents::{self, Document};
-use super::kustomization::Additions;
-use super::routes::{namespace, pod_labels};
 use super::workloads;
 use crate::classes;
 use crate::gaps::ACCEPT;
 use crate::incoming::section::{Section, locate};
 use vitrine_core::sim::kubernetes::accepts_gaps;
 use vitrine_core::sim::model::{Gap, GapClass};
+use vitrine_kubernetes::manifest::Site;
 use vitrine_kubernetes::manifest::fields::{kind, name};
-use vitrine_kubernetes::manifest::{Labels, Site};
 
 /// The objects of one offer, and what is known about them before they run.
 #[derive(Clone, Default)]
@@ -21,8 +19,8 @@ pub(super) struct Draft {
     pub gaps: Vec<Gap>,
     /// All objects of the files, also those that are not simulated.
     pub provided: Vec<Document>,
-    /// What each kustomization among the files adds to them.
-    pub kustomizations: Vec<Additions>,
+    /// A kustomization may set their namespace and labels.
+    pub is_kustomized: bool,
     /// A kustomization may change more than namespaces and labels, as with a patch or a name prefix.
     pub has_overlay: bool,
     /// A gap may be the cause of a failure.
@@ -36,36 +34,6 @@ pub(super) struct Draft {
 }
 
 impl Draft {
-    pub(super) fn is_kustomized(&self) -> bool {
-        !self.kustomizations.is_empty()
-    }
-
-    /// Returns an object's namespace and the labels of its pods, with what kustomizations add to them.
-    pub(super) fn kustomized<'a>(&'a self, document: &'a Document) -> (&'a str, Labels) {
-        let mut space = namespace(&document.object);
-        let mut labels = pod_labels(&document.object);
-        for additions in self.kustomizations.iter().filter(|it| it.applies_to(document)) {
-            if !additions.namespace.is_empty() {
-                space = &additions.namespace;
-            }
-            labels.extend(additions.labels.clone());
-        }
-        (space, labels)
-    }
-
-    /// Returns the NetworkPolicies, each in the namespace that kustomizations give it.
-    pub(super) fn moved_policies(&self) -> Vec<Document> {
-        let policies = self.provided.iter().filter(|it| kind(&it.object) == "NetworkPolicy");
-        let moved = |policy: &Document| {
-            let mut moved = policy.clone();
-            if let Some(metadata) = moved.object.get_mut("metadata").and_then(|it| it.as_object_mut()) {
-                metadata.insert("namespace".into(), self.kustomized(policy).0.into());
-            }
-            moved
-        };
-        policies.map(moved).collect()
-    }
-
     /// Returns its objects as one YAML text.
     pub(super) fn manifest(&self) -> String {
         let text = documents::join(&self.documents);

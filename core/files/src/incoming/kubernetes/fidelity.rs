@@ -9,9 +9,18 @@ use vitrine_data::NodeId;
 
 /// Returns whether a gap can make the start of a real server differ from the simulated one.
 pub(super) fn may_change_servers(gap: &Gap) -> bool {
+    gap.kind == GapKind::Runtime || is_missing_input(gap)
+}
+
+/// Returns whether something that the servers' settings may depend on was not provided.
+pub(super) fn lacks_input(world: &World) -> bool {
+    world.pod_gaps().any(is_missing_input)
+}
+
+fn is_missing_input(gap: &Gap) -> bool {
     // The manifest's gaps have a class, and their subject is a missing object.
     let lacks_object = gap.class.is_some() && gap.subject.is_some() && !classes::is_harmless(gap);
-    matches!(gap.kind, GapKind::Guessed | GapKind::Runtime) || lacks_object
+    gap.kind == GapKind::Guessed || lacks_object
 }
 
 /// Returns whether a node runs a server with the real one's settings.

@@ -1,6 +1,4 @@
 //! Finds the kustomizations that leave the servers as they are, so that their manifests open without being rendered.
-//!
-//! Even such a kustomization can set a namespace and add labels, which its `Additions` record.
 
 use super::super::deployment_files::LISTING;
 use super::super::found::{Found, Kind};
@@ -9,48 +7,8 @@ use super::super::note::Problem;
 use super::documents::{self, Budget, Document};
 use super::foreign::mentions_redis;
 use super::workloads::has_servers;
-use crate::path::{file_name, is_within, join};
 use vitrine_kubernetes::manifest::fields::{items, kind, labels, name, text, texts};
-use vitrine_kubernetes::manifest::{Labels, Value, read_yaml};
-
-/// What a kustomization adds to the objects that it lists.
-#[derive(Clone, Default)]
-pub(super) struct Additions {
-    /// The files and folders that it lists, as absolute paths.
-    resources: Vec<String>,
-    /// Empty if it sets none.
-    pub namespace: String,
-    /// The labels that pods get.
-    pub labels: Labels,
-}
-
-impl Additions {
-    /// Reads a file, or returns `None` if it is no kustomization.
-    pub(super) fn of(found: &Found) -> Option<Additions> {
-        let path = found.file.path();
-        if !file_name(path).starts_with("kustomization.") {
-            return None;
-        }
-        let documents = read_yaml(&found.file.text().unwrap_or_default()).unwrap_or_default();
-        let Some(root) = documents.first() else { return Some(Additions::default()) };
-
-        let listed = texts(&root["resources"]).into_iter().chain(texts(&root["bases"]));
-        // Without one of these options, an entry of `labels` does not reach a workload's pods.
-        let for_pods = items(&root["labels"])
-            .iter()
-            .filter(|it| it["includeSelectors"] == true || it["includeTemplates"] == true);
-        Some(Additions {
-            resources: listed.map(|it| join(folder_of(path), &it)).collect(),
-            namespace: text(&root["namespace"]),
-            labels: for_pods.map(|it| &it["pairs"]).chain([&root["commonLabels"]]).flat_map(labels).collect(),
-        })
-    }
-
-    pub(super) fn applies_to(&self, document: &Document) -> bool {
-        let path = join("", &document.path);
-        self.resources.iter().any(|it| is_within(&path, it))
-    }
-}
+use vitrine_kubernetes::manifest::{Value, read_yaml};
 
 /// Returns the servers' workloads, what they refer to, and the Services and disruption budgets that are named
 /// after Redis.

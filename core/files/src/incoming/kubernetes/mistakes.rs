@@ -89,7 +89,7 @@ fn scripts_of(manifest: &Manifest, template: &Template, container: &Container) -
 /// Reports an image that can no longer be pulled, unless a kustomization may replace it.
 fn removed_image(draft: &Draft, world: &World, node: NodeId) -> Option<Remark> {
     let (_, container) = container_of(world, node)?;
-    bitnami::removed_tag(&container.image).filter(|_| !draft.is_kustomized())
+    bitnami::removed_tag(&container.image).filter(|_| !draft.is_kustomized)
 }
 
 /// Reports a command that starts the server without the modules of its image.

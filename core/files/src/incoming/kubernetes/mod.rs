@@ -216,7 +216,8 @@ fn offer(mut draft: Draft, incoming: &Incoming) -> Result<Servers, Problem> {
 
     let all_files = source_of(&draft.documents);
     draft.provided = draft.documents.clone();
-    draft.kustomizations = incoming.found.iter().filter_map(kustomization::Additions::of).collect();
+    draft.is_kustomized =
+        incoming.found.iter().any(|it| words::file_name(it.file.path()).starts_with("kustomization."));
     selection::select(&mut draft);
     let from = source_of(&draft.documents);
     let gaps = Vec::from_iter(draft.gaps.iter().map(Gap::to_string)).join(" ");

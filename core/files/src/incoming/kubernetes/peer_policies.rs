@@ -39,7 +39,7 @@ pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap
     let class = if has_plugin_policies(all) {
         // A network plugin's own policies can allow more, and often exist to do so.
         &classes::UNCERTAIN_START
-    } else if draft.is_kustomized() {
+    } else if draft.is_kustomized {
         // A kustomization could add a label that the policy admits, but few do.
         &classes::UNCERTAIN_POLICY
     } else {
