@@ -930,6 +930,16 @@ fn a_kustomization_does_not_hide_that_the_application_misses_a_failover() {
 }
 
 #[test]
+fn a_tcp_probe_may_use_the_tls_port_beside_a_plain_one() {
+    let errors = |port: u16| {
+        let probe = format!("        readinessProbe: {{tcpSocket: {{port: {port}}}}}\n");
+        errors_with(&(stateful_set("--tls-port, '6380'") + &probe), "REDIS_URL: 'redis://redis'")
+    };
+    assert_eq!(errors(6380), "");
+    assert!(errors(6381).contains("pod-not-ready"));
+}
+
+#[test]
 fn a_service_may_target_the_tls_port_beside_a_plain_one() {
     let both = stateful_set("--port, '6380', --tls-port, '6379'");
     let url = "REDIS_URL: 'rediss://redis:6379'";

@@ -109,7 +109,7 @@ fixes! {
         AofAfterResumedTransaction: "A transaction's writes after its `CONFIG REWRITE` reach the AOF before its reply is sent.";
         AcceptsInBatches: "A paused Redis 8 or Valkey that resumes accepts its waiting connections in batches, so it can learn of a failover before it reads a write.";
         ClusterStartupMemory: "An empty cluster node uses 2 to 3 MB, as its release does, and that counts toward `maxmemory`.";
-        ServiceForTlsPort: "A Service that targets the `tls-port` of a pod that also has a plain port is not reported as dead.";
+        PodTlsPort: "A pod's `tls-port` counts as open for Services and TCP probes, also if its server has a plain port.";
         ReplayNotCounted: "`INFO` does not count the commands that a server replays from its AOF.";
 
         // Atomic slot migration

@@ -8,7 +8,6 @@ use super::server::values_of;
 use super::tasks::{Place, Purpose};
 use super::{Kubernetes, remember};
 use crate::config::Config;
-use crate::cost::Fix;
 use crate::sim::model::deployment::is_loopback;
 use crate::sim::model::gaps::{GapClass, GapKind};
 use crate::sim::model::ids::NodeId;
@@ -147,13 +146,8 @@ impl Kubernetes<'_> {
                 continue;
             }
 
-            // A TLS port beside a plain one is closed only in the simulation.
-            let has_tls_port = |port: u16| {
-                let mut nodes = cluster.slots[slot].nodes.iter();
-                self.hosts().deployment.cost_model.has(Fix::ServiceForTlsPort)
-                    && nodes.any(|it| cluster.tls_ports.get(&it.1).is_some_and(|tls| tls.port == port))
-            };
-            let listens = |port: u16| processes().any(|it| it.port == port) || has_tls_port(port);
+            let listens =
+                |port: u16| processes().any(|it| it.port == port) || self.has_open_tls_port(slot, port);
             for service in
                 cluster.manifest.services.iter().filter(|it| !it.is_headless && it.selects(&pod.labels))
             {

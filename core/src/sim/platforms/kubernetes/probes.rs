@@ -98,8 +98,10 @@ impl Kubernetes<'_> {
                     let port = self.pod(place.0).and_then(|pod| pod.template.port(port));
                     let nodes = self.cluster().slots[place.0].nodes.iter();
                     let mut open = nodes.flat_map(|it| &self.hosts().net.hosts[it.1.0 as usize].ports);
-                    let result = open.any(|it| Some(it.0) == port).then_some(()).ok_or("connection refused");
-                    self.end_probe(place, kind, result);
+                    let is_open = port.is_some_and(|port| {
+                        open.any(|it| it.0 == port) || self.has_open_tls_port(place.0, port)
+                    });
+                    self.end_probe(place, kind, if is_open { Ok(()) } else { Err("connection refused") });
                 }
                 Handler::Sleep(_) | Handler::Request => self.end_probe(place, kind, Ok(())),
             }

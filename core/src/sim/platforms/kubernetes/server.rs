@@ -10,6 +10,7 @@ use super::services::service_address;
 use super::tasks::{Place, Wait};
 use super::{Cluster, Kind, Kubernetes};
 use crate::config::text::split_args;
+use crate::cost::Fix;
 use crate::sim::compat::versions::marked;
 use crate::sim::compat::{marks, stored};
 use crate::sim::model::ids::NodeId;
@@ -110,6 +111,17 @@ impl Cluster {
 }
 
 impl Kubernetes<'_> {
+    /// Returns true if a real pod would listen on this port with TLS. A simulated server opens only its plain port.
+    pub(super) fn has_open_tls_port(&self, slot: usize, port: u16) -> bool {
+        let hosts = self.hosts();
+        let listens = |node: NodeId| {
+            let has_port = self.cluster().tls_ports.get(&node).is_some_and(|tls| tls.port == port);
+            has_port && !hosts.net.hosts[node.index()].ports.is_empty()
+        };
+        hosts.deployment.cost_model.has(Fix::PodTlsPort)
+            && self.cluster().slots[slot].nodes.iter().any(|it| listens(it.1))
+    }
+
     /// Starts a server for the script with this task `id`, which then waits for it to exit.
     pub(super) fn serve(&mut self, id: u32, place: Option<Place>, server: Server) {
         let kind = if server.is_sentinel { ProgramKind::Sentinel } else { ProgramKind::Redis };
