@@ -19,6 +19,15 @@ pub(super) struct Remark {
 }
 
 impl Remark {
+    /// Turns it into the unknown `class`, because a kustomization could repair what it reports.
+    pub fn unless_kustomized(self, class: &'static GapClass) -> Remark {
+        let text = format!(
+            "{} If your kustomization changes this, audit the output of `kubectl kustomize`.",
+            self.text
+        );
+        Remark { class, text: text.into(), ..self }
+    }
+
     pub const fn fixed(class: &'static GapClass, clues: &'static str, text: &'static str) -> Remark {
         Remark { class, clues: Cow::Borrowed(clues), text: Cow::Borrowed(text) }
     }

@@ -94,10 +94,9 @@ impl Failure {
         Failure { is_certain: self.is_certain && condition, ..self }
     }
 
-    /// Reports the failure under another ID.
-    pub fn with_class(mut self, class: &'static GapClass) -> Failure {
-        self.remark.class = class;
-        self
+    /// See [`Remark::unless_kustomized`].
+    pub fn unless_kustomized(self, class: &'static GapClass) -> Failure {
+        Failure { remark: self.remark.unless_kustomized(class), ..self }
     }
 }
 

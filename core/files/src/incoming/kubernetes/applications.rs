@@ -102,7 +102,7 @@ impl Cluster<'_> {
 
     /// Turns a failure into the unknown `class` if there is a kustomization, which could still repair it.
     fn unknown_if_kustomized(&self, failure: Failure, class: &'static GapClass) -> Failure {
-        if self.draft.is_kustomized { failure.with_class(class) } else { failure }
+        if self.draft.is_kustomized { failure.unless_kustomized(class) } else { failure }
     }
 
     /// Splits a DNS name into its parts. Returns `None` for a name outside of the cluster.

@@ -36,14 +36,16 @@ pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap
         return Vec::new();
     }
 
-    let class = if has_plugin_policies(all) {
-        // A network plugin's own policies can allow more, and often exist to do so.
-        &classes::UNCERTAIN_START
-    } else if draft.is_kustomized {
-        // A kustomization could add a label that the policy admits, but few do.
-        &classes::UNCERTAIN_POLICY
-    } else {
-        &classes::UNREACHABLE_PEER
+    let classified = |remark: Remark| {
+        if has_plugin_policies(all) {
+            // A network plugin's own policies can allow more, and often exist to do so.
+            Remark { class: &classes::UNCERTAIN_START, ..remark }
+        } else if draft.is_kustomized {
+            // A kustomization could add a label that the policy admits, but few do.
+            remark.unless_kustomized(&classes::UNCERTAIN_POLICY)
+        } else {
+            remark
+        }
     };
 
     let mut reported = OrdSet::new();
@@ -55,7 +57,9 @@ pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap
             let own =
                 all.iter().filter(|it| kind(&it.object) == "NetworkPolicy" && name(&it.object) == policy);
             let sections = Vec::from_iter(own.map(|it| it.section.clone()));
-            lints.push(Remark::new(class, &format!("{rules} policyTypes podSelector"), text).at(&sections));
+            let remark =
+                Remark::new(&classes::UNREACHABLE_PEER, &format!("{rules} policyTypes podSelector"), text);
+            lints.push(classified(remark).at(&sections));
         }
     }
     lints
