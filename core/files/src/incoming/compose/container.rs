@@ -9,7 +9,6 @@ use super::super::input_file::InputFile;
 use super::super::note::Note;
 use super::super::remark::Remark;
 use super::super::version::Chosen;
-use super::network::PublishedPort;
 use super::service::Service;
 use super::task::Task;
 use crate::incoming::lines;
@@ -21,6 +20,15 @@ use vitrine_core::sim::model::{Mount, Restored};
 use vitrine_data::secrets::is_sensitive;
 use vitrine_kubernetes::container::{DockerOptions, Environment, File, Files, Server};
 use vitrine_kubernetes::path::join;
+
+/// A TCP port of the host that leads to a container.
+#[derive(Clone)]
+pub(super) struct PublishedPort<'a> {
+    /// Empty for all of the host's addresses.
+    pub host_ip: &'a str,
+    pub host_port: u16,
+    pub container_port: u16,
+}
 
 /// Directives with one value, on which no finding about a single server depends.
 pub(super) const NEUTRAL: &str = "requirepass masterauth port loglevel";

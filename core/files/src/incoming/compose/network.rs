@@ -3,7 +3,7 @@
 //!
 //! `Network` assigns the addresses, and `routing` tells where a container's connection ends.
 
-use super::container::Container;
+use super::container::{Container, PublishedPort};
 use super::project::Project;
 use super::service::Service;
 use super::yaml::Yaml;
@@ -15,15 +15,6 @@ use vitrine_collections::{OrdMap, OrdSet};
 const SUBNET: Ipv4Addr = Ipv4Addr::new(10, 87, 0, 0);
 /// The Docker host's address, which containers with `network_mode: host` share.
 pub(super) const HOST_IP: &str = "10.87.0.1";
-
-/// A TCP port of the host that leads to a container.
-#[derive(Clone)]
-pub(super) struct PublishedPort<'a> {
-    /// Empty for all of the host's addresses.
-    pub host_ip: &'a str,
-    pub host_port: u16,
-    pub container_port: u16,
-}
 
 /// The containers by their names and addresses, in lowercase.
 pub(super) struct Network(OrdMap<String, Vec<usize>>);
