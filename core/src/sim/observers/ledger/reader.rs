@@ -80,7 +80,7 @@ impl Batch<'_> {
 #[non_exhaustive]
 pub struct Single<'a> {
     pub at_us: u64,
-    /// NodeState until every node has the write on disk.
+    /// Known until every node has the write on disk.
     pub request: Option<Request<'a>>,
     /// Whether the next WAIT reported enough replicas; `None` if none has returned.
     pub wait: Option<bool>,
