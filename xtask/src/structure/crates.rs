@@ -7,11 +7,11 @@ const BROWSER: &[&str] = &["yew", "web-sys", "js-sys", "wasm-bindgen"];
 /// A crate's folder, the workspace crates that it may use, and prefixes of the libraries that it must not use.
 type Rule = (&'static str, &'static [&'static str], &'static [&'static str]);
 
-const RULES: [Rule; 18] = [
+const RULES: [Rule; 19] = [
     ("core/support/collections", &[], BROWSER),
     ("core/engine", &[], BROWSER),
     ("core/server", &["node"], BROWSER),
-    ("core/platform/shell", &[], BROWSER),
+    ("core/platform/shell", &["node"], BROWSER),
     ("core/platform/kubernetes", &["node", "shell"], BROWSER),
     ("core", &["node", "kubernetes"], BROWSER),
     // It needs wasm-bindgen to report a panic on the console.
@@ -19,15 +19,20 @@ const RULES: [Rule; 18] = [
     ("core/tools/report", &["core"], BROWSER),
     ("core/playground/protocol", &["core", "report"], BROWSER),
     ("core/platform/import", &["shell", "kubernetes", "core", "report"], BROWSER),
+    ("core/platform/machine", &["shell", "kubernetes", "core", "report", "import"], BROWSER),
     ("core/tools/experiment", &["kubernetes", "core", "report"], BROWSER),
     ("core/tools/audit", &["kubernetes", "core", "report", "import", "experiment"], BROWSER),
     (
         "core/tools/runbook",
-        &["shell", "kubernetes", "core", "report", "import", "experiment", "audit"],
+        &["shell", "kubernetes", "core", "report", "import", "machine", "experiment", "audit"],
         BROWSER,
     ),
     ("core/tools/oncall", &["core", "report", "import", "experiment", "audit", "protocol"], BROWSER),
-    ("core/playground/session", &["core", "report", "import", "shell", "kubernetes", "protocol"], BROWSER),
+    (
+        "core/playground/session",
+        &["core", "report", "import", "machine", "shell", "kubernetes", "protocol"],
+        BROWSER,
+    ),
     (
         "core/cli",
         &[

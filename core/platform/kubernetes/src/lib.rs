@@ -12,8 +12,9 @@ pub mod container;
 pub mod image;
 pub mod kubectl;
 pub mod manifest;
-pub mod path;
 pub mod status;
+
+pub use vitrine_shell::path;
 
 /// A second, in microseconds.
 pub const SECOND_US: u64 = 1_000_000;

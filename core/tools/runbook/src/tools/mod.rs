@@ -10,43 +10,21 @@
 //!
 //! Options are listed in strings: `"w wrap"` means `-w` or `--wrap`.
 
-mod backups;
 mod binaries;
-mod client_product;
-mod cluster_manager;
-mod compose;
-mod container_conf;
-mod copies;
-mod data_folders;
-mod disks;
+mod client;
 mod docker;
-mod docker_run;
-mod environment;
-mod exports;
 mod files;
-mod folders;
-mod helpers;
 mod kernel;
 mod kubectl;
-mod logins;
-mod machines;
 mod markers;
-mod node_ids;
 mod packages;
-mod payloads;
-mod piped_files;
-mod rdb_download;
-mod redis_cli;
+mod processes;
 mod remote;
 mod scenario_lines;
-mod session;
-mod supervisors;
-mod systemd;
 mod upgrades;
 mod usage;
-mod volumes;
 
-pub use data_folders::data_folder_on_host;
+pub use files::data_folders::data_folder_on_host;
 
 use crate::programs::{NO_EFFECT_PROGRAMS, READERS, TOOLS, is_program};
 use crate::script::packages::package_change;

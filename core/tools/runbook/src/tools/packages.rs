@@ -5,7 +5,7 @@
 //! starts it again. `refuse_hidden_effect` catches commands such as `umount` on a data folder, which must not
 //! pass as harmless. A *product* is Redis or Valkey. The *tools* package has redis-cli.
 
-use super::machines::Until;
+use super::processes::machines::Until;
 use crate::script::packages::{PackageChange, package_change, purges, removes_unnamed};
 use crate::shell::Shell;
 use crate::words::clipped;
@@ -73,7 +73,7 @@ impl Shell {
         let world = &self.rehearsal.world;
         // An RPM restarts only running servers. Debian's package also starts stopped ones.
         nodes.retain(|&node| name.starts_with("apt") || has_process(world, node));
-        self.stop(&nodes, super::supervisors::Grace::Usual(STOP_US)).await?;
+        self.stop(&nodes, super::processes::supervisors::Grace::Usual(STOP_US)).await?;
         if change.removes {
             return Ok(0);
         }

@@ -5,10 +5,10 @@
 //! Two common mistakes depend on this. `ssh` inside `while read` consumes the loop's remaining input. And a
 //! terminal (`-t`) ends each line with a carriage return, which breaks comparisons of the output.
 
+use super::client::redis_cli::port_of;
 use super::kubectl::network::Route;
-use super::machines::Until;
-use super::redis_cli::port_of;
-use super::supervisors::{Grace, Sender};
+use super::processes::machines::Until;
+use super::processes::supervisors::{Grace, Sender};
 use crate::shell::{Scope, Shell};
 use crate::workspace::hosts::{Place, is_loopback, unknown_machine};
 use vitrine_core::sim::Life;

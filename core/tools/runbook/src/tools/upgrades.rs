@@ -15,9 +15,9 @@
 //!   `/opt/redis-7.2`. `binaries.rs` fills it. Starting the usual program again restores that release.
 
 use super::binaries::RESTART_AS;
-use super::compose::is_compose_file;
-use super::supervisors::Grace;
-use super::volumes::AnonymousVolumes;
+use super::docker::compose::is_compose_file;
+use super::docker::volumes::AnonymousVolumes;
+use super::processes::supervisors::Grace;
 use crate::findings::NODE_NAMES;
 use crate::shell::Shell;
 use crate::words::clipped;

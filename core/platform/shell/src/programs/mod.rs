@@ -1,0 +1,3 @@
+//! The programs that every host has, and that need no simulation.
+
+pub mod redis;

@@ -1,0 +1,1 @@
+//! redis-cli, and the command line of redis-server.

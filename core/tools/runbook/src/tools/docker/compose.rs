@@ -1,0 +1,120 @@
+//! Detects when a runbook's `docker compose up` might create other containers than the simulated ones.
+//!
+//! The servers were imported from one Compose file, the *opened* file, and `environment` follows its variables.
+//! Another `-f`, an unknown `.env` or variable, or an incompatible image could change the real result, so
+//! each makes the check incomplete.
+
+use super::volumes::data_mount;
+use crate::shell::Shell;
+use crate::words::{clipped, file_name};
+use vitrine_collections::OrdSet;
+use vitrine_core::sim::model::{MountSource, Platform};
+use vitrine_import::word_list::is_in;
+use vitrine_kubernetes::image::{Family, Image};
+use vitrine_report::NodeId;
+use vitrine_shell::options::Options;
+
+/// The files that Compose reads without `-f`.
+const USUAL_FILES: &str = "compose.yaml compose.yml docker-compose.yaml docker-compose.yml";
+const REMEDY: &str =
+    "To change a version, edit the image with `sed -i`, or write `:restart NODE as VERSION`.";
+
+/// Returns whether a file name is that of a Compose file.
+pub(in crate::tools) fn is_compose_file(name: &str) -> bool {
+    name.contains("compose") && (name.ends_with(".yml") || name.ends_with(".yaml"))
+}
+
+/// The program that has received a command. Compose names services, and has other defaults.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Frontend {
+    Docker,
+    Compose,
+}
+
+impl Shell {
+    /// Returns whether a path names the Compose file that the nodes came from. If they came from none, any usual
+    /// name does.
+    fn is_opened_file(&self, path: &str) -> bool {
+        let world = &self.rehearsal.world;
+        let name = file_name(path);
+        match world.spec(0).container.file.as_deref() {
+            Some(opened) => opened == name,
+            None => world.deployment().platform != Platform::Compose && is_in(USUAL_FILES, name),
+        }
+    }
+
+    /// Returns the first option of `docker compose` that selects other definitions, as it is written.
+    pub(in crate::tools) fn other_definitions(&self, options: &Options<'_>) -> Option<String> {
+        let file = options.values("f file").find(|path| !self.is_opened_file(path));
+        let env = || options.value("env-file").map(|path| format!("--env-file {path}"));
+        let opened_project = self.rehearsal.world.spec(0).container.project.as_deref();
+        let project = options
+            .value("p project-name")
+            .filter(|name| opened_project.is_some_and(|opened_project| opened_project != *name));
+        file.map(|path| format!("-f {path}")).or_else(env).or(project.map(|name| format!("-p {name}")))
+    }
+
+    /// Makes the check incomplete if `docker compose up` may read something that the check cannot follow. `option`
+    /// is the result of [`Shell::other_definitions`].
+    pub(in crate::tools) fn report_other_definitions(&mut self, option: Option<String>) {
+        let mut names = self.files.created.keys().map(|key| file_name(&key.path));
+        let written =
+            names.find(|name| is_compose_file(name)).map(str::to_owned).or_else(|| self.unknown_env_file());
+        let (what, advice) = match (option, written, self.unknown_compose_variable()) {
+            (Some(option), ..) => {
+                (format!("`{}`", clipped(&option, 1)), "If it changes no server, remove it")
+            }
+            (_, Some(name), _) => {
+                (format!("the new `{}`", clipped(&name, 1)), "If it changes no server, do not write it")
+            }
+            (.., Some(name)) => (
+                format!("the variable `{}`", clipped(&name, 1)),
+                "If the Compose file does not use it, do not export it",
+            ),
+            _ => return,
+        };
+        let why = format!("The effect of {what} on `docker compose` is not simulated. {advice}. {REMEDY}");
+        self.doubt(self.rehearsal.line, &why);
+    }
+
+    /// Makes the check incomplete if a service's definition may not work with its new image.
+    pub(in crate::tools) fn compare_images(&mut self, node: NodeId, image: &str) {
+        let world = &self.rehearsal.world;
+        let Some(old) = world.spec(node).container.image.as_deref() else { return };
+        let is_anonymous =
+            data_mount(&world.spec(node).container).is_some_and(|it| it.source == MountSource::Anonymous);
+        // Bitnami's variables start with the product's name.
+        let kind = |name| {
+            Some(Image::of(name))
+                .filter(|it| it.family() != Family::Official)
+                .map(|it| (it.family(), it.name))
+        };
+        let why = match world.spec(node).container.program.as_deref() {
+            Some(program) if !Image::of(image).is_valkey() => {
+                format!("has no `{program}`, which the service starts")
+            }
+            _ if kind(old) != kind(image) => {
+                format!("reads other variables and paths than `{}`", clipped(old, 1))
+            }
+            _ if is_anonymous && Image::of(old).volume().is_some() && Image::of(image).volume().is_none() => {
+                "declares no volume, so the data in the old anonymous one may be left behind".into()
+            }
+            _ => return,
+        };
+        self.rehearsal.mark_unchecked(&format!(
+            "The image `{}` {why}. Open the changed Compose file to check it, and write `:restart NODE as VERSION` for this step.",
+            clipped(image, 1)
+        ));
+    }
+
+    /// Returns the nodes of the services that these nodes depend on.
+    pub(in crate::tools) fn dependencies(&self, nodes: &[NodeId]) -> Result<Vec<NodeId>, String> {
+        let named = nodes.iter().flat_map(|&node| &self.rehearsal.world.spec(node).container.dependencies);
+        let services: OrdSet<&str> = named.map(String::as_str).collect();
+        let mut found = OrdSet::new();
+        for service in services {
+            found.extend(self.containers(Frontend::Compose, &[service.to_owned()])?);
+        }
+        Ok(found.into_iter().filter(|node| !nodes.contains(node)).collect())
+    }
+}

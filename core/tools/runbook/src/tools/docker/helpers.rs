@@ -1,0 +1,102 @@
+//! Simulates *helpers*: containers without a server, through which a runbook runs redis-cli or reaches a volume.
+//!
+//! `docker run --rm -v data:/from alpine tar …` runs its command in the same interpreter, with paths that lead
+//! through the mounts to the host. An *idle* helper comes from `docker create`, and exists only for `docker cp`.
+
+use super::compose::Frontend;
+use super::volumes::host_path;
+use crate::programs::{is_program, reaches_servers};
+use crate::shell::{NAMES_MAX, Scope, Shell};
+use crate::words::file_name;
+use crate::workspace::location::{HELPER_ROOT, Location};
+use vitrine_core::sim::model::Mount;
+use vitrine_import::login::hash_of;
+use vitrine_import::word_list::is_in;
+use vitrine_kubernetes::image::is_server_argument;
+use vitrine_shell::options::Options;
+use vitrine_shell::{Run, boxed};
+
+/// Returns the host's path for a path in a helper with these mounts.
+pub(in crate::tools) fn path_on_host(mounts: &[Mount], path: &str) -> String {
+    let inside = vitrine_kubernetes::path::join("/", path);
+    host_path(mounts, &inside).unwrap_or(format!("{HELPER_ROOT}{inside}"))
+}
+
+/// Returns whether a helper's command does in the interpreter what it would do in its container. That rules
+/// out servers, and programs that would act on the host's processes here.
+fn is_simulated(command: &[String], mounts: &[Mount]) -> bool {
+    let Some(program) = command.first().filter(|it| !is_server_argument(it)) else { return false };
+    let words = || command.iter().flat_map(|it| it.split(|c: char| !c.is_alphanumeric() && c != '-'));
+    let is_client = |word: &str| is_in("redis-cli valkey-cli", word);
+
+    match file_name(program) {
+        program if is_client(program) => true,
+        // It is left to the user's declaration, like `tar`.
+        program if !is_program(program) => !mounts.is_empty(),
+        _ => words().all(|word| is_client(word) || !reaches_servers(word)),
+    }
+}
+
+impl Shell {
+    pub(in crate::tools) async fn run_helper(&mut self, options: &Options<'_>, mounts: Vec<Mount>) -> Run {
+        let entrypoint = options.value("entrypoint").filter(|it| !it.is_empty()).map(str::to_owned);
+        let command = Vec::from_iter(entrypoint.into_iter().chain(options.rest[1..].iter().cloned()));
+        self.check_volume_names(&mounts);
+        if !is_simulated(&command, &mounts) {
+            return Err("This `docker run` is not simulated. It can start a server with `-d --name NAME`, run `redis-cli -h HOST`, or work on mounted files.".into());
+        }
+
+        let mut scope = Scope::new();
+        scope.place.clone_from(&self.scope.place);
+        self.files.upgrades.client_image = Some(options.rest[0].clone());
+        self.rehearsal.containers.helper = Some(mounts);
+        self.rehearsal.containers.helper_is_on_host_network = options.value("network net") == Some("host");
+        let status = boxed(|| self.attach(scope, Frontend::Docker, options, &command)).await;
+        self.files.upgrades.client_image = None;
+        self.rehearsal.containers.helper = None;
+        status
+    }
+
+    /// Refuses a helper's connection to its own localhost, which would lead to the host's servers here.
+    pub(in crate::tools) fn refuse_helpers_localhost(&self, host: &str) -> Result<(), String> {
+        let containers = &self.rehearsal.containers;
+        let is_local = host.starts_with("127.") || is_in("localhost ::1 0.0.0.0", host);
+        if is_local && containers.helper.is_some() && !containers.helper_is_on_host_network {
+            return Err("This `docker run` is not simulated, because no server runs on its container's localhost. Write `redis-cli -h HOST`.".into());
+        }
+        Ok(())
+    }
+
+    pub(in crate::tools) fn create_idle_helper(&mut self, name: Option<&str>, mounts: Vec<Mount>) -> Run {
+        let name = name.map_or_else(|| format!("helper-{}", self.rehearsal.now_us()), str::to_owned);
+        if self.rehearsal.containers.idle_helpers.contains_key(&name) {
+            return self.refuse_used_name();
+        }
+        if self.rehearsal.containers.idle_helpers.len() >= NAMES_MAX {
+            return Err(format!("A runbook can create at most {NAMES_MAX} containers. Remove some.").into());
+        }
+
+        self.check_volume_names(&mounts);
+        self.rehearsal.containers.idle_helpers.insert(name.clone(), mounts);
+        self.print_id(&name)
+    }
+
+    /// Returns the name of the idle helper with this name or ID.
+    fn idle_helper(&self, name: &str) -> Option<&String> {
+        let mut names = self.rehearsal.containers.idle_helpers.keys();
+        names.find(|own| *own == name || hash_of(own.as_bytes()) == name)
+    }
+
+    /// Resolves an argument of `docker cp`, if it names an idle helper.
+    pub(in crate::tools) fn location_in_idle_helper(&self, argument: &str) -> Option<Location> {
+        let (name, path) = argument.split_once(':')?;
+        let mounts = self.rehearsal.containers.idle_helpers.get(self.idle_helper(name)?)?;
+        Some(Location { place: self.scope.place.clone(), path: path_on_host(mounts, path) })
+    }
+
+    /// Returns false if no idle helper has this name or ID.
+    pub(in crate::tools) fn remove_idle_helper(&mut self, name: &str) -> bool {
+        let name = self.idle_helper(name).cloned();
+        name.is_some_and(|name| self.rehearsal.containers.idle_helpers.remove(&name).is_some())
+    }
+}
