@@ -19,6 +19,7 @@ mod kubectl;
 mod markers;
 mod packages;
 mod processes;
+mod redis_server;
 mod remote;
 mod scenario_lines;
 mod upgrades;

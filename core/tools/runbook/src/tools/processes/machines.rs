@@ -1,4 +1,4 @@
-//! Simulates the commands that start and stop servers and machines: `redis-server`, `kill`, `ps`, `reboot`
+//! Simulates the commands that start and stop servers and machines: `kill`, `ps`, `reboot`
 //! and `sync`. systemctl and Docker use its `start` and `send_signal` too.
 //!
 //! Each command finds its nodes, applies simulator actions to them, and returns an exit status. A
@@ -7,7 +7,6 @@
 
 use super::supervisors::{Grace, Sender};
 use crate::shell::Shell;
-use crate::tools::binaries::RESTART_AS;
 use crate::tools::docker::volumes::data_mount;
 use crate::words::{clipped, time};
 use crate::workspace::hosts::{has_process, resolve_nodes};
@@ -136,48 +135,6 @@ impl Shell {
         }
         self.rehearsal.observe();
         Ok(status)
-    }
-
-    /// Runs `redis-server FILE`, which starts a node with its existing redis.conf.
-    pub(in crate::tools) async fn start_server(&mut self, name: &str, args: &[String]) -> Run {
-        let options = Options::of(args, "port daemonize");
-        if options.has("v version") {
-            let release = self.called_release();
-            return self.print(&format!("{} server v={}\n", release.product(), release.number()));
-        }
-        if options.only(name, "port daemonize sentinel").is_err() {
-            return Err("A node starts with its redis.conf here, and accepts no other settings. Put them into the file.".into());
-        }
-
-        let nodes = self.nodes_for_unit(&format!("{name} {} {}", self.scope.folder, args.join(" ")))?;
-        // No package owns /usr/local.
-        if self.files.upgrades.called.starts_with("/usr/local/") {
-            if nodes.iter().any(|&node| self.lacks_package(node, name)) {
-                let why = format!("The version of a server in /usr/local is unknown. {RESTART_AS}");
-                self.rehearsal.mark_unchecked(&why);
-            }
-        } else if self.other_binary().is_none()
-            && let Some(failure) = self.fail_if_removed(&nodes, name, 127)
-        {
-            return failure;
-        }
-        self.choose_binary(&nodes, name)?;
-
-        // A simulated node always starts with its own file, which a real server would not find by itself.
-        let is_other_port =
-            |port: &str| nodes.iter().all(|&node| self.config_of(node).port.to_string() != port);
-        if options.rest.is_empty() || options.value("port").is_some_and(is_other_port) {
-            let why = "A start without the node's configuration file, or on another port, is not simulated. \
-                       Name the file, and set the port there.";
-            self.doubt(self.rehearsal.line, why);
-        } else if self.other_binary().is_some() {
-            let file = clipped(&options.rest[0], 1);
-            self.assume(
-                format!("The check assumes that `{file}` has the server's existing configuration."),
-                "",
-            );
-        }
-        self.start(&nodes, Until::Started).await
     }
 
     /// Runs `kill`, `pkill` or `killall`.
