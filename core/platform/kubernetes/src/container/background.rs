@@ -8,6 +8,7 @@ use super::process::{Process, Start, Work};
 use super::{Effect, File, Job, Request};
 use crate::SECOND_US;
 use std::rc::Rc;
+use vitrine_shell::programs::signal::{Signal, kill_operands};
 use vitrine_shell::streams::Reader;
 use vitrine_shell::syntax::Statement;
 use vitrine_shell::{Flow, Halt, Run, Scope};
@@ -153,16 +154,15 @@ impl Process {
     }
 
     pub fn kill(&mut self, args: &[String]) -> Run {
-        let (signal, pids) = match args {
-            [option, signal, pids @ ..] if option == "-s" => (signal.as_str(), pids),
-            [option, pids @ ..] if option.starts_with('-') => (&option[1..], pids),
-            _ => ("TERM", args),
-        };
+        let (name, pids) = kill_operands(args);
+        // Older models know only names in uppercase.
+        let signal = name.parse().ok().filter(|_| self.follows_gnu() || !name.contains(char::is_lowercase));
+
         let mut status = i32::from(pids.is_empty());
         for text in pids {
             let pid = text.parse().unwrap_or(0);
-            match signal.trim_start_matches("SIG") {
-                "0" if pid == 1 || self.is_alive(pid) => {}
+            match signal {
+                Some(Signal::Null) if pid == 1 || self.is_alive(pid) => {}
                 _ if pid == 1 || text.starts_with(['%', '-']) || self.state_of(pid) == Some(SERVING) => {
                     return self.skip(
                         "`kill` cannot signal a server, a job or PID 1 here. Use `redis-cli shutdown`.",
@@ -171,8 +171,8 @@ impl Process {
                 _ if !self.is_alive(pid) => {
                     status = self.shell_error(&format!("kill: ({text}) - No such process"), 1)?
                 }
-                name @ ("9" | "KILL" | "15" | "TERM") => {
-                    self.set_state(pid, if matches!(name, "9" | "KILL") { "137" } else { "143" })?;
+                Some(signal @ (Signal::Kill | Signal::Term)) => {
+                    self.set_state(pid, &signal.exit_status().to_string())?;
                     self.has_strays = true;
                 }
                 _ => return Err("`kill` sends only TERM, KILL and 0 here.".into()),

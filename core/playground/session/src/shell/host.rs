@@ -150,7 +150,7 @@ impl Host for Shell {
             "yes" => Err("yes would never end here. Pipe it into a command, as in yes | head -3".into()),
             "systemctl" | "service" if self.scope.place.is_none() => boxed(|| self.manage(name, args)).await,
             "kill" | "pkill" | "killall" => boxed(|| self.kill(name, args)).await,
-            "pgrep" | "pidof" => self.find_processes(name, args),
+            "pgrep" | "pidof" => vitrine_machine::processes::find(self, name, args),
             "ps" | "netstat" | "ss" => self.list_processes(name, args),
             "sudo" | "nohup" | "exec" | "winpty" | "docker-entrypoint.sh" => {
                 self.nested(&Options::leading(args, "u").rest).await

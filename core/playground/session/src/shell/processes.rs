@@ -1,137 +1,156 @@
-//! The shell's process tools: ps, pgrep, kill, systemctl and their relatives. They see only the simulated
-//! servers.
+//! Connects the terminal to the programs of [`vitrine_machine::processes`]: ps, pgrep, kill, systemctl and their
+//! relatives.
 //!
-//! Users paste such commands from tutorials into the page's terminal. Each becomes a scenario command:
-//! `kill -9 PID` runs `:kill A1`. A *local* server is one that the user started from this shell, and has a
-//! `launch`. `Run` is an exit status or an error.
+//! Each signal becomes a scenario command, which a note names: `kill -9 PID` runs `:kill A1`. A *local* server
+//! is one that the user started from this shell, and has a `launch`.
 
 use super::launch::SETTLE_US;
 use super::servers::Server;
 use super::{Effect, Shell};
-use vitrine_collections::OrderBy;
+use std::ops::Deref;
+use vitrine_core::sim::World;
 use vitrine_core::sim::language::{parse_line, show_name};
+use vitrine_core::sim::model::{FaultKind, Op};
+use vitrine_machine::processes::{
+    self, Event, ProcessError, ProcessTable, Processes, PsFormat, Selector, Sender, UnitCommand, Units, Verb,
+    has_process,
+};
+use vitrine_report::NodeId;
+use vitrine_report::numbers::time;
 use vitrine_shell::Run;
-use vitrine_shell::filters::filter;
-use vitrine_shell::options::Options;
+use vitrine_shell::programs::signal::Signal;
 
-/// How long a stop waits for the exit. Redis itself waits up to 10 s for its replicas.
-const STOP_US_MAX: u64 = 30_000_000;
-
-/// Returns the name of a server's process.
-fn process_name(server: &Server) -> &'static str {
-    let is_sentinel = server.launch.as_ref().is_some_and(|launch| launch.is_sentinel);
-    if is_sentinel { "redis-sentinel" } else { "redis-server" }
-}
-
-/// Returns the process title that ps shows: `redis-server 10.0.0.1:7001 [cluster]`.
-fn title(server: &Server) -> String {
-    let mode = if server.is_cluster_node() { " [cluster]" } else { "" };
-    format!("{} {}:{}{mode}", process_name(server), server.entry.ip, server.entry.port)
-}
-
-/// Returns true for an argument such as `-9` or `-HUP`, which is not a group of options.
-fn is_signal(arg: &str) -> bool {
-    arg.strip_prefix('-').is_some_and(|name| {
-        signal_verb(name).is_ok()
-            || name.parse::<u8>().is_ok()
-            || name.len() > 1 && name.starts_with(char::is_uppercase)
-    })
-}
+const PS_ADVICE: &str = "Type ps to see the processes here.";
 
 /// Returns the scenario command that sends a signal.
 pub fn signal_verb(signal: &str) -> Run<&'static str> {
-    match signal.to_ascii_uppercase().trim_start_matches("SIG") {
-        "9" | "KILL" => Ok("kill"),
-        "STOP" => Ok("pause"),
-        "CONT" => Ok("resume"),
-        "2" | "15" | "INT" | "TERM" => Ok("shutdown"),
-        _ => Err("Use the signal TERM, KILL, STOP or CONT.".into()),
+    match signal.parse()? {
+        Signal::Kill => Ok("kill"),
+        Signal::Stop => Ok("pause"),
+        Signal::Cont => Ok("resume"),
+        Signal::Int | Signal::Term => Ok("shutdown"),
+        Signal::Null | Signal::Hup => Err("Use the signal TERM, KILL, STOP or CONT.".into()),
+    }
+}
+
+/// Returns the scenario command for the operation of a signal.
+fn verb_of(op: &Op) -> &'static str {
+    match op {
+        Op::Fault { fault: FaultKind::Kill { .. }, .. } => "kill",
+        Op::Fault { fault: FaultKind::Pause { .. }, .. } => "pause",
+        Op::Resume { .. } => "resume",
+        Op::Restart { .. } => "restart",
+        _ => "shutdown",
+    }
+}
+
+impl Processes for Shell {
+    const IS_INTERACTIVE: bool = true;
+
+    fn simulation(&self) -> impl Deref<Target = World> {
+        self.world()
+    }
+
+    fn apply_step(&mut self, ops: &[Op]) -> Run<()> {
+        ops.iter().try_for_each(|op| self.apply(op.clone()))
+    }
+
+    async fn wait_for_exit(&mut self, node: NodeId, limit_us: u64) -> Run<bool> {
+        let mut left_us = limit_us;
+        while left_us > 0 && has_process(&self.world(), node) {
+            self.wait(Effect::Sleep(SETTLE_US.min(left_us))).await;
+            left_us = left_us.saturating_sub(SETTLE_US);
+        }
+        Ok(!has_process(&self.world(), node))
+    }
+
+    fn misses_sigterm(&self, node: NodeId) -> bool {
+        self.world().spec(node).container.misses_sigterm
+    }
+
+    fn report(&mut self, event: Event<'_>) {
+        // Docker prints its own replies about a container.
+        let is_container = |node| self.server(node).is_some_and(|server| server.container().is_some());
+        let name = |node| show_name(self.world().name_of_host(node)).to_string();
+        match event {
+            Event::NotRunning(node) if !is_container(node) => {
+                self.note(format!("{} is not running.", name(node)))
+            }
+            Event::Signaled { node, op, sender } if sender == Sender::Operator || !is_container(node) => {
+                self.note(format!("Ran :{} {}", verb_of(op), name(node)));
+            }
+            Event::GraceExpired { node, grace_us } if !is_container(node) => {
+                self.note(format!("{} did not exit within {}.", name(node), time(grace_us)));
+            }
+            _ => {}
+        }
+    }
+}
+
+impl ProcessTable for Shell {
+    fn select(&mut self, selector: &Selector<'_>) -> Run<Vec<NodeId>> {
+        let visible = self.visible_nodes();
+        let nodes = selector.matching(self, &visible)?;
+        // The real program fails silently.
+        if nodes.is_empty() && selector.program == "pkill" {
+            self.note(format!("No process matches. {PS_ADVICE}"));
+        }
+        Ok(nodes)
+    }
+
+    fn fail_with(&mut self, error: &ProcessError<'_>) -> Run {
+        self.print_error(&format!("{error}\n{PS_ADVICE}"), error.status())
+    }
+}
+
+impl Units for Shell {
+    async fn start_units(&mut self, _command: &UnitCommand<'_>, nodes: &[NodeId]) -> Run {
+        for &node in nodes {
+            let server = self.server(node).ok_or("The node was removed.")?;
+            if server.is_up() {
+                self.note(format!("{} is already running.", server.entry.name));
+            } else {
+                self.start_again(&server).await?;
+                self.explain_unread_directives(&server);
+            }
+        }
+        Ok(0)
+    }
+
+    fn run_unmodeled(&mut self, command: &UnitCommand<'_>, _nodes: &[NodeId]) -> Run {
+        if command.verb == Verb::Configure {
+            return self.skip_unit_command();
+        }
+        let advice = "To start a server, type redis-server --port 6379\n\
+                      For a cluster node, add --cluster-enabled yes";
+        Err(format!("{}\n{advice}", command.refusal()).into())
     }
 }
 
 impl Shell {
-    /// Returns the running servers. Once there are local servers, only those count: a tutorial's
-    /// `pkill redis` does not mean the nodes on other hosts.
-    fn running(&self) -> Vec<Server> {
-        let mut servers = match &self.scope.place {
+    /// Returns the nodes that the process table has. Once there are local servers, only those count: a
+    /// tutorial's `pkill redis` does not mean the nodes on other hosts.
+    fn visible_nodes(&self) -> Vec<NodeId> {
+        let servers = match &self.scope.place {
             Some(container) => Vec::from_iter(self.server_in(container)),
             None => self.servers(),
         };
         let has_local = self.workspace.borrow().has_starts();
-        servers.retain(|server| server.is_up() && server.launch.is_some() == has_local);
         servers
-    }
-
-    /// Returns the running servers that the operands and options of pgrep, or of a similar program, select.
-    fn select_processes(&mut self, program: &str, options: &Options<'_>) -> Run<Vec<Server>> {
-        if options.rest.is_empty() {
-            return Err(format!("Add a name: {program} redis-server").into());
-        }
-
-        // The patterns are extended regular expressions, so `grep -E` matches them.
-        let mut grep_args = vec!["-qE".to_owned()];
-        grep_args.extend(options.has("i").then(|| "-i".to_owned()));
-        grep_args.extend(options.has("x").then(|| "-x".to_owned()));
-        grep_args.extend(options.rest.iter().map(|pattern| format!("--regexp={pattern}")));
-        let mut servers = Vec::new();
-        for server in self.running() {
-            let text = if options.has("f") { title(&server) } else { process_name(&server).to_owned() };
-            let input = self.replace_input(Some(text));
-            let status = filter(self, "grep", &grep_args);
-            self.restore_input(input);
-            servers.extend((status? == 0).then_some(server));
-        }
-
-        // `-n` selects the newest process, and `-o` the oldest.
-        servers.order_by_key(|server| server.entry.pid);
-        if options.has("n") {
-            servers.reverse();
-        }
-        if options.has("n o") {
-            servers.truncate(1);
-        }
-        Ok(servers)
-    }
-
-    /// Runs pgrep or pidof.
-    pub(super) fn find_processes(&mut self, program: &str, args: &[String]) -> Run {
-        let options = Options::of(args, "");
-        options.only(program, if program == "pgrep" { "a c f i l n o x" } else { "" })?;
-        let servers = self.select_processes(program, &options)?;
-
-        let row = |server: &Server| match server.entry.pid {
-            pid if options.has("a") => format!("{pid} {}", title(server)),
-            pid if options.has("l") => format!("{pid} {}", process_name(server)),
-            pid => pid.to_string(),
-        };
-        let rows: Vec<String> = servers.iter().map(row).collect();
-        if options.has("c") {
-            self.print(&format!("{}\n", rows.len()))?;
-        } else if !rows.is_empty() {
-            self.print(&(rows.join(if program == "pidof" { " " } else { "\n" }) + "\n"))?;
-        }
-        Ok(rows.is_empty().into())
+            .iter()
+            .filter(|server| server.launch.is_some() == has_local)
+            .map(|server| server.index)
+            .collect()
     }
 
     /// Runs ps, netstat or ss.
     pub(super) fn list_processes(&mut self, program: &str, args: &[String]) -> Run {
-        // ps also takes its options without a dash, as in `ps aux`.
-        let with_dash = |arg: &String| if arg.starts_with('-') { arg.clone() } else { format!("-{arg}") };
-        let args: Vec<String> = args.iter().map(with_dash).collect();
-        let options = Options::of(&args, "");
-        options.only(program, if program == "ps" { "a A e f u w x" } else { "a l n p t u" })?;
-
-        let user = if options.has("f u") { "redis " } else { "" };
-        let servers = self.running();
-        for server in &servers {
-            let entry = &server.entry;
-            self.print(&if program == "ps" {
-                format!("{user}{:>6} {} ({})\n", entry.pid, title(server), entry.name)
-            } else {
-                format!("tcp {}:{} LISTEN {}/{}\n", entry.ip, entry.port, entry.pid, process_name(server))
-            })?;
+        let nodes = self.visible_nodes();
+        if program == "ps" {
+            processes::ps(self, &PsFormat::parse(args)?, &nodes)
+        } else {
+            processes::sockets(self, program, args, &nodes)
         }
-        Ok(servers.is_empty().into())
     }
 
     /// Applies a scenario command such as `kill` to a server.
@@ -148,29 +167,14 @@ impl Shell {
         Ok(())
     }
 
-    /// Runs kill, pkill or killall.
+    /// Runs kill, pkill or killall, and gives the signal time to act.
     pub(super) async fn kill(&mut self, program: &str, args: &[String]) -> Run {
         self.refuse_pods()?;
-        let as_option =
-            |arg: &String| if is_signal(arg) { format!("--signal={}", &arg[1..]) } else { arg.clone() };
-        let args: Vec<String> = args.iter().map(as_option).collect();
-        let options = Options::of(&args, "s signal");
-        options.only(program, if program == "pkill" { "signal f i n o x" } else { "s signal" })?;
-        let verb = signal_verb(options.value("s signal").unwrap_or("TERM"))?;
-
-        let servers = if program == "kill" {
-            let is_named = |server: &Server| options.rest.contains(&server.entry.pid.to_string());
-            self.servers().into_iter().filter(|server| server.is_up() && is_named(server)).collect()
-        } else {
-            self.select_processes(program, &options)?
-        };
-        if servers.is_empty() {
-            return Err("No such process. Type ps to see the process IDs here.".into());
+        let status = processes::kill(self, program, args)?;
+        if status == 0 {
+            self.wait(Effect::Sleep(SETTLE_US)).await;
         }
-
-        servers.iter().try_for_each(|server| self.signal(verb, server))?;
-        self.wait(Effect::Sleep(SETTLE_US)).await;
-        Ok(0)
+        Ok(status)
     }
 
     /// Finds a unit: by a node's name, by the port that it ends with, or as the default server.
@@ -185,41 +189,34 @@ impl Shell {
         })
     }
 
+    fn skip_unit_command(&self) -> Run {
+        self.note("Skipped: the servers here do not need this step.");
+        Ok(0)
+    }
+
     /// Runs systemctl or service.
     pub(super) async fn manage(&mut self, program: &str, args: &[String]) -> Run {
         self.refuse_pods()?;
-        let (verb, rest) = match args {
-            [unit, verb] if program == "service" => (verb.as_str(), vec![unit.clone()]),
-            [verb, rest @ ..] => {
-                let options = Options::of(rest, "");
-                options.only(program, "l full no-pager now")?;
-                (verb.as_str(), options.rest)
-            }
-            [] => ("", Vec::new()),
-        };
-
-        match (verb, rest.as_slice()) {
-            _ if matches!(verb, "enable" | "daemon-reload") || rest == ["docker"] && verb == "start" => {
-                self.note("Skipped: the servers here do not need this step.");
-                Ok(0)
-            }
-            ("start" | "stop" | "restart" | "kill" | "status", [_, ..]) => {
-                let mut status = 0;
-                for name in &rest {
-                    let server = self.service(name)?;
-                    if self.is_cluster_stand_in(&server) && self.server_named(name).is_none() {
-                        self.explain_stand_in(&server, name);
-                    }
-                    status |= self.control(verb, server).await?;
-                }
-                Ok(status)
-            }
-            _ => Err(format!(
-                "`{program} {verb}` is not simulated. To start a server, type redis-server --port 6379\n\
-                 For a cluster node, add --cluster-enabled yes"
-            )
-            .into()),
+        let command = UnitCommand::parse(program, args)?;
+        if matches!(command.verb, Verb::Configure | Verb::Other) {
+            return self.run_unmodeled(&command, &[]);
         }
+
+        let mut nodes = Vec::new();
+        for name in &command.units {
+            let server = match self.service(name) {
+                // Tutorials begin by starting Docker, or by enabling the units that they have installed.
+                Err(_) if command.word == "enable" || (name == "docker" && command.verb == Verb::Start) => {
+                    return self.skip_unit_command();
+                }
+                found => found?,
+            };
+            if self.is_cluster_stand_in(&server) && self.server_named(name).is_none() {
+                self.explain_stand_in(&server, name);
+            }
+            nodes.push(server.index);
+        }
+        command.run(self, &nodes).await
     }
 
     /// Runs a command as if it were typed into a node's tab.
@@ -235,42 +232,21 @@ impl Shell {
         result
     }
 
-    /// Applies a verb of systemctl or Docker, such as `restart`, to one server.
+    /// Applies a verb of Docker, such as `restart`, to a server that is in no container.
     pub(super) async fn control(&mut self, verb: &str, server: Server) -> Run {
-        let name = server.name();
-        match (verb, server.is_up()) {
-            ("status" | "start", true) => return self.print(&format!("{name}: active (running)\n")),
-            ("status", false) => return self.print(&format!("{name}: inactive (dead)\n")).map(|_| 3),
-            ("logs", _) => {
+        let signal = match verb {
+            "logs" => {
                 let log = self.log(&server, None);
                 return self.print(&log);
             }
-            ("kill" | "pause", _) => self.signal(verb, &server)?,
-            ("unpause", _) => self.signal("resume", &server)?,
-            // `stop`, or the first half of `restart`.
-            (_, true) => self.stop(&server).await?,
-            (_, false) => {}
-        }
-        if !matches!(verb, "start" | "restart") {
-            return Ok(0);
-        }
-
-        // Look it up again, because the shutdown may have written a dump.
-        let server = self.service(&name)?;
-        let status = self.start_again(&server).await?;
-        self.explain_unread_directives(&server);
-        Ok(status)
-    }
-
-    /// Shuts a server down, and waits for its process to exit.
-    async fn stop(&mut self, server: &Server) -> Run<()> {
-        self.signal("shutdown", server)?;
-        for _ in 0..STOP_US_MAX / SETTLE_US {
-            self.wait(Effect::Sleep(SETTLE_US)).await;
-            if !self.server(server.index).is_some_and(|server| server.is_up()) {
-                return Ok(());
+            "kill" => Signal::Kill,
+            "pause" => Signal::Stop,
+            "unpause" => Signal::Cont,
+            _ => {
+                let args = [verb.to_owned()];
+                return UnitCommand::parse("systemctl", &args)?.run(self, &[server.index]).await;
             }
-        }
-        Err(format!("{0} has not exited. To force it, type :kill {0}", server.entry.name).into())
+        };
+        processes::send_signal(self, &[server.index], signal, Sender::Operator)
     }
 }

@@ -147,6 +147,9 @@ fn docker_and_systemctl_describe_the_nodes() {
             "ssh B1 'systemctl is-active redis; /etc/init.d/redis-server stop; systemctl is-active redis; echo $?'",
             "active|inactive|3",
         ),
+        ("ssh B1 ps -ef | awk '/redis/ {print $8; exit}'", "redis-server"),
+        ("ssh B1 ps ax | awk '/redis/ {print $5; exit}'", "redis-server"),
+        ("ssh B1 pkill -f redis-server 7002 2>/dev/null || echo $?", "2"),
         ("ssh B1 systemctl status redis --no-pager | grep -c 'active (running)'", "1"),
         (
             "nc -z B1 7002; echo $?; docker stop B1; nc -z -w1 B1 7002; echo $?; : </dev/tcp/B1/7002; echo $?",

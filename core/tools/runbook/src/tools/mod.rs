@@ -35,6 +35,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use vitrine_core::sim::language::nearest;
 use vitrine_import::word_list::is_in;
+use vitrine_machine::processes::{find, kill};
 use vitrine_shell::options::Options;
 use vitrine_shell::{Run, boxed};
 
@@ -127,8 +128,9 @@ impl Shell {
             "redis-server" | "valkey-server" | "redis-sentinel" | "valkey-sentinel" => {
                 self.start_server(name, args).await
             }
-            "kill" | "pkill" | "killall" => self.kill(name, args),
-            "pgrep" | "pidof" | "ps" => self.list_processes(name, args),
+            "kill" | "pkill" | "killall" => kill(self, name, args),
+            "pgrep" | "pidof" => find(self, name, args),
+            "ps" => self.ps(args),
             "reboot" | "poweroff" | "shutdown" => self.power_off_or_reboot(name, args).await,
             "hostname" => {
                 let entry = self.rehearsal.world.node_entry(self.current_machine("hostname")?.nodes[0]);

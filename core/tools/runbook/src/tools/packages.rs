@@ -73,7 +73,7 @@ impl Shell {
         let world = &self.rehearsal.world;
         // An RPM restarts only running servers. Debian's package also starts stopped ones.
         nodes.retain(|&node| name.starts_with("apt") || has_process(world, node));
-        self.stop(&nodes, super::processes::supervisors::Grace::Usual(STOP_US)).await?;
+        self.stop(&nodes, vitrine_machine::processes::Grace::Usual(STOP_US)).await?;
         if change.removes {
             return Ok(0);
         }

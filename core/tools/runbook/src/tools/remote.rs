@@ -8,10 +8,10 @@
 use super::client::redis_cli::port_of;
 use super::kubectl::network::Route;
 use super::processes::machines::Until;
-use super::processes::supervisors::{Grace, Sender};
 use crate::shell::{Scope, Shell};
 use crate::workspace::hosts::{Place, is_loopback, unknown_machine};
 use vitrine_core::sim::Life;
+use vitrine_machine::processes::{Grace, Sender};
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId, SECOND_US};
 use vitrine_shell::options::Options;

@@ -17,7 +17,6 @@
 use super::binaries::RESTART_AS;
 use super::docker::compose::is_compose_file;
 use super::docker::volumes::AnonymousVolumes;
-use super::processes::supervisors::Grace;
 use crate::findings::NODE_NAMES;
 use crate::shell::Shell;
 use crate::words::clipped;
@@ -29,6 +28,7 @@ use vitrine_core::version::{Behavior, Version};
 use vitrine_import::path::file_name;
 use vitrine_import::release::{Release, image_of};
 use vitrine_kubernetes::image::Image;
+use vitrine_machine::processes::Grace;
 use vitrine_report::runbook::{Finding, Topic};
 use vitrine_report::{Level, NodeId};
 use vitrine_shell::options::Options;

@@ -1,4 +1,4 @@
-//! Checks the arguments of simple programs such as `rm`, `cp` and `ps` before they run.
+//! Checks the arguments of simple programs such as `rm`, `cp` and `shutdown` before they run.
 //!
 //! Each accepted option is either implemented or has no effect on the simulation. Any other is refused,
 //! because ignoring it could give a wrong result.
@@ -7,14 +7,11 @@ use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
 /// Each row has program names, their options that take a value, and all their options.
-const USAGE: [(&str, &str, &str); 9] = [
+const USAGE: [(&str, &str, &str); 6] = [
     ("rm", "", "r R f v recursive force verbose"),
     ("cp mv", "", "r R a p f v recursive archive force verbose preserve"),
     ("scp", "i P o F J", "i P o F J r p q C v 3"),
     ("rsync", "e", "e a r v z h P q p t archive verbose compress progress partial"),
-    ("pgrep", "", "f x c"),
-    ("pidof", "", ""),
-    ("ps", "", "e f A a u x w"),
     ("hostname", "", "i I s f"),
     ("reboot poweroff shutdown", "", "r h P"),
 ];
@@ -32,9 +29,7 @@ pub fn check(program: &str, args: &[String]) -> Run<()> {
         ("shutdown", []) => {
             return Err("Without a time, `shutdown` waits for a minute. Write `shutdown now`.".into());
         }
-        ("ps", [letters]) => letters.contains('u') && letters.chars().all(|c| "auxw".contains(c)),
-        ("ps", []) => options.has("f u"),
-        ("ps" | "hostname", [_, ..]) => false,
+        ("hostname", [_, ..]) => false,
         _ => true,
     };
     if is_supported {

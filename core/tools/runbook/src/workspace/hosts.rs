@@ -14,6 +14,7 @@ use std::rc::Rc;
 use vitrine_core::sim::ProgramKind;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
+pub use vitrine_machine::processes::has_process;
 use vitrine_report::NodeId;
 use vitrine_shell::Run;
 
@@ -326,8 +327,4 @@ pub fn resolve_each(
 /// like` copies the name to the new node, but a real name is unique, so the first node wins.
 fn container_named(rehearsal: &Rehearsal, name: &str) -> Vec<NodeId> {
     rehearsal.containers_where(|it| it.name.as_deref() == Some(name)).into_iter().take(1).collect()
-}
-
-pub fn has_process(world: &World, node: NodeId) -> bool {
-    world.node_entry(node).is_some_and(|entry| entry.process.has_process())
 }

@@ -221,3 +221,13 @@ fn any_use_of_unknown_files_is_a_gap() {
     }
     assert!(!has_gap("ls / /etc; cp /conf/a /vault/own; cat /conf/b /vault/own/b; redis-server /conf/a"));
 }
+
+#[test]
+fn kill_takes_a_lowercase_signal_from_model_5_on() {
+    for (follows_gnu, expected) in [(true, "137\n"), (false, "0\n")] {
+        let mut bench = Bench::new("redis:7", &[]);
+        bench.environment.follows_gnu = follows_gnu;
+        bench.bash("sleep 9 & kill -kill $!; wait $!; echo $?");
+        assert_eq!(bench.output, expected);
+    }
+}

@@ -242,7 +242,7 @@ fn touch_and_echo_go_to_redis_until_the_shell_is_used() {
 fn a_redirect_does_not_change_the_default_server() {
     let engine = &mut formed(1);
     says(engine, "SET foo 1", "Redirected");
-    says(engine, "service redis status", "A1: active");
+    says(engine, "service redis status", "A1.service\n     Active: active");
 }
 
 #[test]
@@ -323,13 +323,46 @@ fn pgrep_and_pkill_take_options_and_regular_expressions() {
         ("pgrep -c 6380", "0"),
         ("pgrep -cx redis", "0"),
         ("pidof redis-server | awk '{print NF}'", "2"),
-        ("ps ax | awk '{print $2}' | uniq", "redis-server"),
-        ("ps aux | awk '{print $3}' | uniq", "redis-server"),
+        ("ps ax | awk '{print $5}' | uniq", "COMMAND\nredis-server"),
+        ("ps aux | awk '{print $11}' | uniq", "COMMAND\nredis-server"),
+        ("ps -ef | awk '{print $8}' | uniq", "CMD\nredis-server"),
+        ("netstat -ltnp | awk '/6380/ {print $4, $6}'", "127.0.0.1:6380 LISTEN"),
+        ("pidof redis; echo $?", "1"),
         ("pkill -9 -f '[r]edis-server.*:638[0]'", "Ran :kill R6380"),
         ("killall -s STOP redis-server", "Ran :pause R6381"),
     ] {
         assert_eq!(paste(engine, line), expected, "{line}");
     }
+}
+
+#[test]
+fn systemctl_reports_the_states_and_statuses_of_systemd() {
+    let engine = &mut single();
+    for (line, expected) in [
+        ("systemctl is-active redis; echo $?", "active\n0"),
+        ("kill -0 $(systemctl show -p MainPID --value redis); echo $?", "0"),
+        (
+            "systemctl kill redis; sleep 1; systemctl is-active redis; echo $?",
+            "Ran :shutdown A1\ninactive\n3",
+        ),
+        ("systemctl is-failed -q redis; echo $?", "1"),
+    ] {
+        assert_eq!(paste(engine, line), expected, "{line}");
+    }
+}
+
+#[test]
+fn systemctl_kills_a_server_that_does_not_stop() {
+    let engine = &mut single();
+    works(engine, ":supervise A1 restart always stop-timeout 5s\nsystemctl kill -s STOP redis");
+    says(engine, "systemctl stop redis; sleep 2; systemctl is-active redis", "failed");
+}
+
+#[test]
+fn a_restart_policy_undoes_a_plain_kill() {
+    let engine = &mut single();
+    works(engine, ":supervise A1 restart always");
+    assert_eq!(paste(engine, "pkill redis; sleep 2; pgrep -c redis"), "Ran :restart A1\n1");
 }
 
 #[test]
@@ -345,7 +378,7 @@ fn an_option_is_applied_or_refused() {
         "tree -L 1",
         "rm -i a",
         "hostname -d",
-        "systemctl kill -s STOP redis",
+        "systemctl kill -s USR1 redis",
         "docker logs -t A1",
         "docker inspect -s A1",
     ] {

@@ -6,7 +6,6 @@
 
 use super::volumes::AnonymousVolumes;
 use crate::shell::Shell;
-use crate::tools::processes::supervisors::Grace;
 use crate::words::{clipped, file_name};
 use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::location::Location;
@@ -16,6 +15,7 @@ use vitrine_core::sim::model::{Container, NodeSpec};
 use vitrine_import::incoming::{Definition, Environment, OpenedProject, RedefinitionError};
 use vitrine_import::release::Release;
 use vitrine_import::word_list::is_in;
+use vitrine_machine::processes::Grace;
 use vitrine_report::NodeId;
 use vitrine_shell::Run;
 

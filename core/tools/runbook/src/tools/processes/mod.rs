@@ -1,5 +1,6 @@
-//! The servers' processes in a runbook: starting, signalling and listing them.
+//! The servers' processes in a runbook. The programs are those of [`vitrine_machine::processes`].
 
 pub(super) mod machines;
-pub(super) mod supervisors;
-pub(super) mod systemd;
+mod signals;
+mod systemd;
+mod table;
