@@ -38,6 +38,14 @@ fn a_script_gets_its_password_from_the_env_file() {
 }
 
 #[test]
+fn a_script_finds_the_projects_files() {
+    let backup = "docker exec redis redis-cli -a \"$REDIS_PASSWORD\" save\ndocker cp redis:/data/dump.rdb /backups/a.rdb";
+    check(&format!("source .env\n[ -f compose.yaml ] || exit 1\n{backup}"), "--goal backup")
+        .expect(0, "reaches its goal: backup");
+    check("[ -f compose.prod.yaml ] || exit 1", "").expect(2, "It is not known whether");
+}
+
+#[test]
 fn a_report_hides_the_secrets_of_the_env_file() {
     let env = format!("{ENV}{COMPOSE_ONLY}");
     for (script, code, text) in [

@@ -27,9 +27,10 @@ mod date;
 mod declare;
 #[cfg(not(target_family = "wasm"))]
 pub mod endless;
+pub mod errno;
 mod escapes;
 mod expand;
-pub mod file_tools;
+
 pub mod filters;
 mod flow;
 mod host;

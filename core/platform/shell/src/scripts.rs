@@ -3,7 +3,7 @@
 //! The host finds the script's text, because it decides what a missing file means.
 
 use super::syntax::Statement;
-use super::{Flow, Halt, Host, Run, Scope, boxed};
+use super::{Configure, Flow, Halt, Host, Run, Scope, boxed};
 use std::rc::Rc;
 
 /// The status of a builtin that is used wrongly.
@@ -91,6 +91,25 @@ pub trait Scripts: Host {
         let result = self.leave_shell(outer, result).await;
         self.guards = guards;
         self.status = status;
+        result
+    }
+
+    /// Runs a script as a new shell, with these arguments of `set`.
+    async fn run_in_new_shell(
+        &mut self,
+        scope: Scope<Self::Place>,
+        flags: &[String],
+        list: &[Statement],
+    ) -> Run {
+        let sinks = self.streams.sinks();
+        let body = async |host: &mut Self| {
+            if !flags.is_empty() {
+                host.set_options(flags)?;
+            }
+            host.list(list).await
+        };
+        let result = self.in_new_shell(scope, body).await;
+        self.streams.restore_sinks(sinks);
         result
     }
 

@@ -120,6 +120,16 @@ impl Streams {
         self.sinks.get(&stream).copied()
     }
 
+    /// Returns where all streams go now.
+    pub fn sinks(&self) -> Sinks {
+        self.sinks.clone()
+    }
+
+    /// Undoes the redirections since [`Streams::sinks`].
+    pub fn restore_sinks(&mut self, sinks: Sinks) {
+        self.sinks = sinks;
+    }
+
     /// Returns true while a pipe, a file or a substitution waits for the result of a command.
     pub fn is_capturing(&self) -> bool {
         !self.captures.is_empty()

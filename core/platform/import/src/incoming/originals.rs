@@ -125,6 +125,11 @@ impl OpenedProject {
         })
     }
 
+    /// Returns the paths of the files that it was opened with, from its folder.
+    pub fn paths(&self) -> impl Iterator<Item = &str> {
+        self.kept.texts().filter_map(|(path, _)| path.strip_prefix(&self.folder))
+    }
+
     /// Returns the nodes' definitions in an environment, by name.
     ///
     /// # Errors

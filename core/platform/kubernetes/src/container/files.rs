@@ -4,14 +4,16 @@
 //! Images and some volumes are only partly known. So the `doubt_…` methods report a *gap*, a possible
 //! difference from the real container, when a script depends on an unknown part.
 
+use super::file_programs::ContainerFiles;
 use super::process::Process;
 use super::programs::is_among;
 use super::{Access, Effect, File};
 use crate::path::{file_name, is_within, join, parent};
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
-use vitrine_shell::file_tools::{IS_DIRECTORY, NOT_FOUND, READ_ONLY};
-use vitrine_shell::{Host, Run, matches_glob, within_limit};
+use vitrine_shell::errno::{Errno, IS_DIRECTORY, NOT_FOUND, READ_ONLY};
+use vitrine_shell::programs::files::glob;
+use vitrine_shell::{Host, Run, within_limit};
 
 /// The kubelet stores only files, so a hidden one keeps an empty folder.
 pub const FOLDER_MARK: &str = ".folder";
@@ -96,33 +98,9 @@ impl Process {
         names.filter(|name| !name.is_empty() && *name != FOLDER_MARK).map(str::to_owned).collect()
     }
 
-    /// Expands a glob pattern, one path component at a time.
+    /// Expands a glob.
     pub fn matching(&mut self, pattern: &str) -> Run<Vec<String>> {
-        let mut found = vec![if pattern.starts_with('/') { "/".to_owned() } else { String::new() }];
-        for part in pattern.split('/').filter(|part| !part.is_empty()) {
-            let mut next = Vec::new();
-            for folder in found {
-                let mut names = Vec::from_iter(self.entries(&self.absolute(&folder)));
-                self.spend(names.len() * (256 + part.len()))?;
-                if part.contains(['*', '?', '[']) {
-                    names.retain(|it| it.starts_with('.') == part.starts_with('.') && matches_glob(part, it))
-                } else {
-                    names = vec![part.replace('\\', "")]
-                }
-                next.extend(names.into_iter().map(|name| format!("{folder}{name}/")));
-            }
-            found = next;
-        }
-
-        let wants_folders = pattern.ends_with('/');
-        found.retain(|path| {
-            let path = self.absolute(path);
-            self.is_folder(&path) || (!wants_folders && self.file(&path).is_some())
-        });
-        Ok(found
-            .into_iter()
-            .map(|it| if wants_folders { it } else { it.trim_end_matches('/').into() })
-            .collect())
+        glob(&mut ContainerFiles::new(self, "sh"), pattern)
     }
 
     /// Reports a gap if the real container may have a file that this one lacks.
@@ -185,7 +163,7 @@ impl Process {
     }
 
     /// Returns the error that writing to a path would cause, or `None` if it is writable.
-    pub fn why_unwritable(&self, path: &str) -> Option<&'static str> {
+    pub fn why_unwritable(&self, path: &str) -> Option<Errno> {
         let absolute = self.absolute(path);
         // The folders of an image are not all known.
         let knows_folders = self.mount_of(&absolute).is_some() || is_within(&absolute, "/tmp");

@@ -4,12 +4,15 @@
 //! limit its work: computing takes no virtual time, so a busy script is made to sleep, and one that exceeds a
 //! hard limit ends with `Halt::Over`.
 
+use super::file_programs::len_of;
 use super::process::Process;
-use super::{Effect, File, Request};
+use super::{Effect, Request};
 use crate::SECOND_US;
 use crate::path::file_name;
-use vitrine_shell::file_tools::{BUSY, NOT_FOUND};
+use vitrine_shell::errno::{BUSY, NOT_FOUND};
 use vitrine_shell::options::Options;
+use vitrine_shell::programs::files::{Entry, test_entry};
+use vitrine_shell::programs::text::TextHost;
 use vitrine_shell::syntax::{Command, Kind, Statement};
 use vitrine_shell::{Dialect, Halt, Host, Run, backup_path, sed};
 
@@ -97,22 +100,23 @@ impl Host for Process {
             return Ok(path.parse().is_ok_and(|stream| self.is_terminal(stream)));
         }
         let absolute = self.absolute(path);
-        let file = self.file(&absolute);
-        let is_folder = !path.is_empty() && self.is_folder(&absolute);
-        let exists =
-            file.is_some() || is_folder || (path.contains("bin/") && self.has_program(file_name(path)));
-        if !exists && !path.is_empty() {
+        let entry = match self.file(&absolute) {
+            _ if !path.is_empty() && self.is_folder(&absolute) => Entry::Folder,
+            Some(file) => Entry::File(len_of(&file)),
+            // The image's programs are not empty.
+            None if path.contains("bin/") && self.has_program(file_name(path)) => Entry::File(1),
+            None => Entry::Missing,
+        };
+        if entry == Entry::Missing && !path.is_empty() {
             self.doubt_absence(&absolute);
         }
-        Ok(match operator {
-            "-e" | "-a" | "-r" | "-x" | "-O" | "-G" => exists,
-            "-f" => exists && !is_folder,
-            "-d" => is_folder,
-            "-s" => exists && file != Some(File::Text("".into())) && file != Some(File::Opaque(0)),
-            "-w" => exists && !self.is_read_only(&absolute),
-            "-L" | "-h" | "-p" | "-b" => false,
-            _ => return Err(format!("The test `{operator}` is not supported here.").into()),
-        })
+        match operator {
+            // Every file belongs to the container's user and is executable. None is a link or a device.
+            "-x" | "-O" | "-G" => test_entry("-e", entry),
+            "-L" | "-h" | "-p" | "-b" => Ok(false),
+            "-w" if self.is_read_only(&absolute) => Ok(false),
+            _ => test_entry(operator, entry),
+        }
     }
 
     /// Returns a variable that the shell itself provides.
@@ -227,5 +231,15 @@ impl Host for Process {
 
     fn fork(&mut self, statement: &Statement) -> Run<bool> {
         self.fork_statement(statement).map(|()| true)
+    }
+}
+
+impl TextHost for Process {
+    fn read_text(&mut self, path: &str) -> Run<Option<String>> {
+        Ok(self.read(path)?.map(|text| text.to_string()))
+    }
+
+    fn random_bits(&mut self) -> u64 {
+        self.random()
     }
 }

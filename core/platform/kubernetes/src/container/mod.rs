@@ -6,11 +6,11 @@
 mod background;
 mod file_programs;
 mod files;
-mod find;
 mod host;
 mod images;
 mod installers;
 mod job;
+mod model_4;
 mod network;
 mod process;
 mod programs;
@@ -19,7 +19,6 @@ mod scripts;
 mod server;
 #[cfg(test)]
 mod tests;
-mod text_programs;
 
 pub use files::FOLDER_MARK;
 pub use job::Job;

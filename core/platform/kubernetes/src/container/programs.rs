@@ -5,19 +5,21 @@
 //! would. Any other unknown one is skipped and reported as a *gap*, which keeps a check from passing. Lists
 //! of names are strings separated by spaces.
 
-use super::file_programs::FILE_PROGRAMS;
+use super::file_programs::{ContainerFiles, FILE_PROGRAMS};
 use super::network::NETWORK_PROGRAMS;
 use super::process::Process;
 use super::scripts::WRAPPERS;
-use super::text_programs::TEXT_PROGRAMS;
 use super::{Access, Request, Task};
-use crate::SECOND_US;
 use crate::image::SHELLS;
 use crate::path::file_name;
 use std::pin::Pin;
-use vitrine_shell::file_tools::NOT_FOUND;
+use vitrine_shell::errno::NOT_FOUND;
 use vitrine_shell::filters::{FILTERS, filter};
 use vitrine_shell::options::Options;
+use vitrine_shell::programs::files::{cd, cd_operand};
+use vitrine_shell::programs::text::{self, TEXT_PROGRAMS};
+pub use vitrine_shell::programs::time::duration_us;
+use vitrine_shell::programs::time::sleep_us;
 use vitrine_shell::streams::{Reader, Sink};
 use vitrine_shell::{Builtins, Halt, Host, Run, Scripts, boxed, is_builtin};
 
@@ -26,28 +28,20 @@ const INTERNAL: &str = ". cd command exec exit fg kill pwd source type wait";
 /// Programs that change nothing that is simulated.
 const HARMLESS: &str = "disown hash sync sysctl ulimit umask";
 pub const SERVERS: &str = "redis-server redis-sentinel valkey-server valkey-sentinel";
-const OTHERS: &str = "id kubectl mount printenv redis-cli sleep timeout uname usleep valkey-cli which whoami";
+const OTHERS: &str = "id kubectl mount redis-cli sleep timeout uname usleep valkey-cli which whoami yes";
 
 pub fn is_among(names: &str, name: &str) -> bool {
     names.split(' ').any(|known| known == name)
 }
 
-/// Parses a duration of `sleep` or `timeout`, into microseconds.
-pub fn duration_us(text: &str) -> Option<u64> {
-    let units = [("s", 1.0), ("m", 60.0), ("h", 3600.0), ("d", 86400.0), ("", 1.0)];
-    let (number, unit) = units.iter().find_map(|(suffix, unit)| Some((text.strip_suffix(suffix)?, unit)))?;
-    let seconds = number.parse::<f64>().ok().filter(|number| *number >= 0.0)? * unit;
-    // No simulation lasts 30 years, and the kubelet adds the duration to its clock.
-    Some(if seconds > 1e9 { u64::MAX } else { (seconds * SECOND_US as f64).round() as u64 })
-}
-
 impl Process {
     /// Returns true if a program is simulated, and the image has it.
     pub fn has_program(&self, name: &str) -> bool {
-        let lists = [OTHERS, SERVERS, HARMLESS, WRAPPERS, FILE_PROGRAMS, NETWORK_PROGRAMS, TEXT_PROGRAMS];
+        let lists = [OTHERS, SERVERS, HARMLESS, WRAPPERS, FILE_PROGRAMS, NETWORK_PROGRAMS];
         let is_known = lists.iter().any(|names| is_among(names, name))
             || SHELLS.contains(&name)
             || FILTERS.contains(&name)
+            || TEXT_PROGRAMS.contains(&name)
             || is_builtin(name);
         is_known && !self.image_lacks(name)
     }
@@ -130,13 +124,12 @@ impl Process {
             "." | "source" => boxed(|| self.source(args)).await,
             "cd" => {
                 let home = self.scope.environment("HOME").unwrap_or_default();
-                let folder = self.absolute(args.last().unwrap_or(&home));
-                if !self.is_folder(&folder) {
-                    self.doubt_absence(&folder);
-                    return self.shell_error(&format!("cd: {first}: {NOT_FOUND}"), 1);
-                }
-                self.scope.folder = folder;
-                Ok(0)
+                let path = if self.follows_gnu() {
+                    cd_operand(self, args, &home)?
+                } else {
+                    args.last().cloned().unwrap_or(home)
+                };
+                cd(&mut ContainerFiles::new(self, name), &path)
             }
             "pwd" => {
                 let line = format!("{}\n", self.scope.folder);
@@ -195,12 +188,10 @@ impl Process {
             "redis-cli" | "valkey-cli" => boxed(|| self.redis_cli(name, args)).await,
             "timeout" => boxed(|| self.timeout(args)).await,
             "kubectl" => boxed(|| self.kubectl(args)).await,
-            "sleep" => {
-                match args.iter().try_fold(0u64, |sum, arg| Some(sum.saturating_add(duration_us(arg)?))) {
-                    Some(duration_us) if !args.is_empty() => self.sleep(duration_us).await,
-                    _ => self.print_error("sleep: invalid time interval", 1),
-                }
-            }
+            "sleep" => match sleep_us(args) {
+                Some(duration_us) => self.sleep(duration_us).await,
+                None => self.print_error("sleep: invalid time interval", 1),
+            },
             "usleep" => {
                 self.sleep(args.first().and_then(|it| it.parse::<u32>().ok()).unwrap_or(0).into()).await
             }
@@ -219,10 +210,15 @@ impl Process {
         let user = if self.user_id() == 0 { "root" } else { "1001" };
         match name {
             _ if FILTERS.contains(&name) => self.text_tool(name, args),
-            _ if is_among(FILE_PROGRAMS, name) => self.file_program(name, args),
-            _ if is_among(TEXT_PROGRAMS, name) => self.text_program(name, args),
+            _ if is_among(FILE_PROGRAMS, name) => ContainerFiles::new(self, name).run(args),
+            _ if TEXT_PROGRAMS.contains(&name) => text::run(self, name, args),
+            "yes" => {
+                // Enough for the questions of any program.
+                let lines = format!("{}\n", args.first().map_or("y", String::as_str)).repeat(100);
+                self.spend(lines.len())?;
+                self.print(&lines)
+            }
             "which" => self.which(args),
-            "printenv" => self.printenv(args),
             "id" if args.is_empty() => {
                 let id = self.user_id();
                 self.print(&format!("uid={id}({user}) gid=0(root) groups=0(root)\n"))

@@ -10,8 +10,9 @@ use super::programs::{duration_us, is_among};
 use crate::image::SHELLS;
 use crate::path::file_name;
 use std::rc::Rc;
-use vitrine_shell::file_tools::NOT_FOUND;
+use vitrine_shell::errno::NOT_FOUND;
 use vitrine_shell::options::Options;
+use vitrine_shell::programs::text::printenv;
 use vitrine_shell::syntax::{Kind, Statement, is_name};
 use vitrine_shell::{Configure, Flow, Halt, Host, Run, ScriptSource, Scripts, ShellCall, parse_script};
 
@@ -81,7 +82,15 @@ impl Process {
         self.traps_term |= self.gets_signals && traps_term(&text);
 
         let is_inline = matches!(call.source, ScriptSource::Inline(_));
-        self.in_new_shell(scope, async |process| process.interpret(&call.flags, &text, is_inline).await).await
+        let sinks = self.streams.sinks();
+        let result = self
+            .in_new_shell(scope, async |process| process.interpret(&call.flags, &text, is_inline).await)
+            .await;
+        if self.follows_gnu() {
+            // The script's `exec > FILE` ends with it.
+            self.streams.restore_sinks(sinks);
+        }
+        result
     }
 
     /// Runs a script in the current scope. `is_inline` means that it came from `-c`.
@@ -214,24 +223,12 @@ impl Process {
         }
 
         let result = if words.is_empty() && name == "env" {
-            self.printenv(&[])
+            printenv(self, &[])
         } else {
             self.start_program(&words, self.gets_signals).await
         };
         self.scope = outer;
         self.user = outer_user;
         result
-    }
-
-    pub fn printenv(&mut self, names: &[String]) -> Run {
-        let line = |name: &String| Some(format!("{name}={}\n", self.scope.environment(name)?));
-        let values: Vec<_> =
-            names.iter().filter_map(|name| Some(self.scope.environment(name)? + "\n")).collect();
-        let text = if names.is_empty() {
-            self.scope.variables.keys().filter_map(line).collect()
-        } else {
-            values.concat()
-        };
-        self.print(&text).map(|_| i32::from(values.len() < names.len()))
     }
 }

@@ -11,7 +11,7 @@ use crate::classes::DOES_NOT_START;
 use crate::image::{Family, Launcher};
 use crate::path::{file_name, join, parent};
 use vitrine_node::resp::quoting::{quote, split_args};
-use vitrine_shell::file_tools::{NOT_FOUND, READ_ONLY};
+use vitrine_shell::errno::{NOT_FOUND, READ_ONLY};
 use vitrine_shell::{Halt, Host, Run, within_limit};
 
 const INCLUDES_MAX: u32 = 8;

@@ -14,7 +14,7 @@ use vitrine_core::config::REWRITE_SIGNATURE;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_import::path::{is_within, join};
-use vitrine_shell::{Run, matches_glob};
+use vitrine_shell::Run;
 
 const DATA_FOLDERS: [&str; 2] = ["/var/lib/redis", "/data"];
 const CONF_PATHS: [&str; 4] =
@@ -234,18 +234,6 @@ impl Shell {
         if is_above { join(&base, path) } else { here }
     }
 
-    /// Returns the paths that match a glob.
-    pub(super) fn matching(&self, pattern: &str) -> Vec<String> {
-        let absolute_pattern = self.absolute(pattern);
-        let mut paths = self.folders();
-        paths.extend(self.files().keys().cloned());
-        let matches = |path: &&String| {
-            path.split('/').count() == absolute_pattern.split('/').count()
-                && matches_glob(&absolute_pattern, path)
-        };
-        paths.iter().filter(matches).map(|path| self.shown(path)).collect()
-    }
-
     /// Returns a path as the user would type it.
     pub(super) fn shown(&self, path: &str) -> String {
         let inner = self.scope.place.as_ref().and_then(|container| container.inner_path(path));
@@ -253,8 +241,13 @@ impl Shell {
         relative(path, &self.scope.folder).unwrap_or(path).to_owned()
     }
 
-    /// Returns the error for a missing file, with advice or the name of a similar file.
+    /// Returns the error for a missing file.
     pub(super) fn missing(&self, path: &str) -> String {
+        format!("{}: No such file or directory. {}", self.shown(path), self.advice_for_missing(path))
+    }
+
+    /// Says how to create a missing file, or names a similar one.
+    pub(super) fn advice_for_missing(&self, path: &str) -> String {
         let files = self.files();
         let is_similar = |other: &&String| other.rsplit('.').next() == path.rsplit('.').next();
         let mut similar: Vec<&String> = files.keys().filter(is_similar).collect();
@@ -264,7 +257,7 @@ impl Shell {
         }
 
         let shown = self.shown(path);
-        let advice = match similar.last() {
+        match similar.last() {
             _ if path.ends_with(".conf") && !file_name(path).starts_with("nodes") => {
                 format!("To create it, type vim {shown}")
             }
@@ -273,8 +266,7 @@ impl Shell {
             }
             Some(other) => format!("A similar file is {}", self.shown(other)),
             None => "To see all files, type ls -R ~".to_owned(),
-        };
-        format!("{shown}: No such file or directory. {advice}")
+        }
     }
 
     pub(super) fn read(&self, path: &str) -> Run<Vec<u8>> {

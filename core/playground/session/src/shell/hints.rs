@@ -17,7 +17,7 @@ pub fn why_unneeded(program: &str) -> Option<&'static str> {
 }
 
 /// Returns what to do instead of running a program.
-pub fn alternative(program: &str, args: &[String]) -> String {
+pub fn alternative(program: &str) -> String {
     if program.contains('\u{a0}') {
         return "This line has no-break spaces, as text from a web page can. Replace them with normal spaces.".into();
     }
@@ -31,11 +31,9 @@ pub fn alternative(program: &str, args: &[String]) -> String {
         "git" | "curl" => "Nothing can be downloaded. To write a file, type vim FILE, and paste its lines.",
         "ifconfig" | "ip" => "Type hostname -i",
         "jq" => "Use grep, or the --format of docker inspect.",
-        "envsubst" => "To fill in variables, type cat > FILE <<EOF, and paste the template.",
         "journalctl" => "Type tail /var/log/redis/redis-server.log",
         "top" | "htop" | "lsof" | "free" => "Type ps for the servers, or INFO memory",
-        "find" if args.iter().any(|arg| arg == "-delete" || arg == "rm") => "To delete files, type rm FILE",
-        "df" | "find" | "stat" => "Type ls -lR",
+        "df" | "stat" => "Type ls -lR",
         "ssh" | "telnet" | "nc" => "To talk to a server, type redis-cli -h NAME",
         "scp" | "rsync" => "To copy files, type cp -r FROM TO",
         "iptables" | "nft" | "ufw" | "firewall-cmd" => {

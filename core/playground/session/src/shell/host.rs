@@ -4,16 +4,20 @@
 //! and limits. `program` is the table of all simulated programs. Runbook checks and containers use the
 //! same interpreter, so some callbacks have nothing to do here.
 
+use super::file_system::TerminalFiles;
 use super::{Effect, HOME, Place, Shell, file_name, hints};
 use std::ops::{Deref, DerefMut};
 use vitrine_core::sim::language::expand;
 use vitrine_protocol::{TermEntry, TermKind};
 use vitrine_shell::filters::{FILTERS, filter};
 use vitrine_shell::options::Options;
+use vitrine_shell::programs::files::{FileSystem, cd, cd_operand, glob, test_entry};
+use vitrine_shell::programs::text::{self, TEXT_PROGRAMS, TextHost};
+use vitrine_shell::programs::time::sleep_us;
 use vitrine_shell::syntax::Command;
 use vitrine_shell::{
-    Builtins, Configure, Dialect, Flow, Halt, Host, Run, ScriptSource, Scripts, ShellCall, State,
-    backup_path, boxed, parse, sed,
+    Builtins, Dialect, Flow, Halt, Host, Run, ScriptSource, Scripts, ShellCall, State, backup_path, boxed,
+    parse, sed,
 };
 
 /// The most work that a job may do between two waits, because the worker is unresponsive meanwhile. Work is
@@ -25,6 +29,7 @@ const COMMAND_COST: usize = 1 << 10;
 pub const ERROR_COST: usize = 100 * COMMAND_COST;
 /// The maximum nesting of commands, which keeps recursion from overflowing the stack.
 const DEPTH_MAX: u32 = 30;
+const SLEEP_US_MAX: u64 = 1_000_000 * 1_000_000;
 const VARIABLES_MAX: usize = 1000;
 /// How many characters of a command's output are shown.
 const SHOWN_MAX: usize = 32 << 10;
@@ -104,20 +109,16 @@ impl Shell {
 
         self.spend(text.len())?;
         let list = parse(&text, Self::DIALECT, None).0;
-        let body = async |shell: &mut Shell| {
-            if !call.flags.is_empty() {
-                shell.set_options(&call.flags)?;
-            }
-            // This also undoes the script's `exec > FILE`.
-            shell.subshell(shell.scope.clone(), &list).await
-        };
-        self.in_new_shell(call.scope(&self.scope), body).await
+        self.run_in_new_shell(call.scope(&self.scope), &call.flags, &list).await
     }
 
     pub(super) async fn sleep(&mut self, time: &str) -> Run {
-        let seconds = time.trim_end_matches('s').parse().ok().filter(|it| (0.0..1e6).contains(it));
-        let seconds: f64 = seconds.ok_or("Type a number of seconds, such as sleep 5")?;
-        self.wait(Effect::Sleep((seconds * 1e6) as u64)).await;
+        self.sleep_for(&[time.to_owned()]).await
+    }
+
+    async fn sleep_for(&mut self, args: &[String]) -> Run {
+        let duration_us = sleep_us(args).filter(|us| *us < SLEEP_US_MAX);
+        self.wait(Effect::Sleep(duration_us.ok_or("Type a number of seconds, such as sleep 5")?)).await;
         Ok(0)
     }
 }
@@ -162,23 +163,28 @@ impl Host for Shell {
                 boxed(|| self.run_sourced(&list, args.get(1..).unwrap_or_default())).await
             }
             "exit" => Err(Halt::Exit(self.status_of_exit(args))),
-            "sleep" => self.sleep(first).await,
+            "sleep" => self.sleep_for(args).await,
             "vi" | "vim" | "nano" | "emacs" | "gedit" => self.open_editor(first),
-            "ls" | "ll" | "tree" => self.list_files(name, args),
+            "ll" => self.file_program("ls", &[&["-l".to_owned()], args].concat()),
+            "tree" => self.file_program("ls", &[&["-R".to_owned()], args].concat()),
+            "cp" | "du" | "find" | "ls" | "mkdir" | "mktemp" | "mv" | "rm" | "rmdir" | "touch" => {
+                self.file_program(name, args)
+            }
             "redis-check-rdb" => self.check_rdb(args),
-            "du" => self.disk_usage(args),
-            "cd" => self.change_folder(first),
+            "cd" => {
+                let path = cd_operand(self, args, HOME)?;
+                cd(&mut TerminalFiles::new(self, name), &path)
+            }
             "pwd" => {
                 let line = format!("{}\n", self.scope.folder);
                 self.print(&line)
             }
-            "mkdir" | "touch" | "rm" | "rmdir" => self.change_files(name, args),
-            "cp" | "mv" => self.copy_files(name, args),
             "tail" if first == "-f" => {
                 self.note("tail -f prints once here. Repeat it to see new lines.");
                 filter(self, name, &args[1..])
             }
             _ if FILTERS.contains(&name) => filter(self, name, args),
+            _ if TEXT_PROGRAMS.contains(&name) => text::run(self, name, args),
             _ if path.starts_with('/') && self.is_folder(path) => {
                 Err(format!("This is a directory. Type ls {path}, or dir {path} to store data there.").into())
             }
@@ -187,7 +193,7 @@ impl Host for Shell {
             }
             _ => {
                 // A program that is not needed here succeeds with a note. Any other fails with a hint.
-                self.note(hints::why_unneeded(name).ok_or_else(|| hints::alternative(name, args))?);
+                self.note(hints::why_unneeded(name).ok_or_else(|| hints::alternative(name))?);
                 Ok(0)
             }
         }
@@ -222,7 +228,7 @@ impl Host for Shell {
         _word: &str,
         _command: Option<&[String]>,
     ) -> Run<Option<Vec<String>>> {
-        Ok(Some(self.matching(pattern)))
+        glob(&mut TerminalFiles::new(self, "bash"), pattern).map(Some)
     }
 
     fn edit(&mut self, options: &Options<'_>, scripts: &[&str], files: &[String]) -> Run {
@@ -243,15 +249,7 @@ impl Host for Shell {
     }
 
     fn test_file(&mut self, operator: &str, path: &str) -> Run<bool> {
-        let path = self.absolute(path);
-        let len = self.files().get(&path).map(|file| file.len);
-        match operator {
-            "-f" => Ok(len.is_some()),
-            "-s" => Ok(len.is_some_and(|len| len > 0)),
-            "-d" => Ok(self.is_folder(&path)),
-            "-e" => Ok(len.is_some() || self.is_folder(&path)),
-            _ => Err(format!("The test {operator} is not simulated. Use -e, -f, -s or -d.").into()),
-        }
+        test_entry(operator, TerminalFiles::new(self, "test").entry(path)?)
     }
 
     fn preset(&self, name: &str) -> Option<String> {
@@ -333,5 +331,16 @@ impl Host for Shell {
             self.end_line();
             self.show_as(TermKind::Error, errors);
         }
+    }
+}
+
+impl TextHost for Shell {
+    fn read_text(&mut self, path: &str) -> Run<Option<String>> {
+        let text = String::from_utf8(self.read(&self.find(path))?);
+        Ok(Some(text.map_err(|_| "This program reads only text files here.")?))
+    }
+
+    fn random_bits(&mut self) -> u64 {
+        self.workspace.borrow_mut().next_random()
     }
 }

@@ -16,7 +16,7 @@ mod check_rdb;
 mod client;
 mod docker;
 mod editor;
-mod file_tools;
+mod file_system;
 mod files;
 mod hints;
 mod host;

@@ -14,6 +14,8 @@ use crate::words::{clipped, file_name};
 use vitrine_import::word_list::is_in;
 use vitrine_report::runbook::Topic;
 use vitrine_shell::options::Options;
+use vitrine_shell::programs::text::printenv;
+use vitrine_shell::programs::time;
 use vitrine_shell::streams::Reader;
 use vitrine_shell::syntax::{Command, Kind, Statement};
 use vitrine_shell::{Flow, Halt, Host, Run, Scripts, boxed};
@@ -26,13 +28,8 @@ const BROKEN_PIPE: i32 = 141;
 
 /// Parses a duration in the syntax of `sleep`. Returns microseconds.
 pub(super) fn duration_us(text: &str) -> Result<u64, String> {
-    let units = [("s", 1.0), ("m", 60.0), ("h", 3600.0), ("", 1.0)];
-    let seconds =
-        units.iter().find_map(|(unit, factor)| Some(text.strip_suffix(unit)?.parse::<f64>().ok()? * factor));
-    let seconds = seconds
-        .filter(|seconds| *seconds >= 0.0)
-        .ok_or_else(|| format!("`{text}` is not a valid duration. Write seconds, such as `5` or `0.5`."))?;
-    Ok((seconds * 1e6) as u64)
+    time::duration_us(text)
+        .ok_or_else(|| format!("`{text}` is not a valid duration. Write seconds, such as `5` or `0.5`."))
 }
 
 /// Returns what `tput` prints for an xterm of 80 columns.
@@ -92,10 +89,7 @@ impl Shell {
         };
 
         match (name, &words[..]) {
-            ("exit" | "logout", []) => self.exit(self.scope.exit_status.unwrap_or(self.status)),
-            ("exit" | "logout", [status]) => {
-                self.exit(status.parse::<i32>().map_err(|_| unsupported())? & 255)
-            }
+            ("exit" | "logout", [] | [_]) => self.exit(self.status_of_exit(args)),
             ("yes", _) if matches!(self.streams.reader(1), Some(Reader::Pipe | Reader::Viewer)) => {
                 self.print(&vitrine_shell::yes_output(args)).map(|_| BROKEN_PIPE)
             }
@@ -106,14 +100,15 @@ impl Shell {
             ("tput", _) => self.print(&tput(&words).ok_or_else(unsupported)?),
             ("whoami", []) | ("id", ["-un" | "-nu"]) => self.print_as_root("root\n"),
             ("id", ["-u" | "-g"]) => self.print_as_root("0\n"),
-            ("printenv", []) => self.print_environment(),
-            ("printenv", [name]) => match self.scope.environment(name) {
-                Some(value) => self.print(&(value + "\n")),
-                None if self.scope.variables.contains_key(*name) || self.scope.withheld.contains(*name) => {
-                    Ok(1)
+            ("printenv", _) => {
+                // The real machine may have a variable that the script has not set.
+                for name in args {
+                    if !self.scope.variables.contains_key(name) && !self.scope.withheld.contains(name) {
+                        self.use_unset(name)?;
+                    }
                 }
-                None => self.use_unset(name).map(|()| 1),
-            },
+                printenv(self, args)
+            }
             // Permissions are not simulated.
             ("umask", [_]) => Ok(0),
             ("pwd", [] | ["-P"]) => {
@@ -126,9 +121,8 @@ impl Shell {
                 let line = self.full_path(&format!("{folder}/{path}")) + "\n";
                 self.print(&line)
             }
-            ("cd", _) => self.change_folder(args),
-            ("mktemp", _) => self.make_temporary(args),
-            ("touch", _) => self.touch(args),
+            ("cd", _) => crate::tools::cd(self, args),
+            ("mktemp" | "touch", _) => crate::tools::change_files(self, name, args),
             ("alias", [definition]) => self.alias(definition),
             _ => Err(unsupported()),
         }
@@ -137,12 +131,6 @@ impl Shell {
     fn print_as_root(&mut self, answer: &str) -> Run {
         self.assume("The check assumes that the script runs as root.", "");
         self.print(answer)
-    }
-
-    fn print_environment(&mut self) -> Run {
-        let line = |name: &String| Some(format!("{name}={}\n", self.scope.environment(name)?));
-        let text: String = self.scope.variables.keys().filter_map(line).collect();
-        self.print(&text)
     }
 
     /// Defines an alias as a function that passes its arguments on.

@@ -128,7 +128,7 @@ mod live {
     const PROGRAMS: &str = "awk base64 basename bash cat column comm cut date diff dirname echo egrep env expr false fgrep fold grep \
                             head join nl paste printenv printf rev sed seq sh sleep sort tac tail tee test timeout tr true uniq wc xargs";
     /// Only the corpus may use these, because its lines are known to stay in their folder.
-    const FILE_PROGRAMS: &str = "cp ls mkdir mv rm rmdir touch";
+    const FILE_PROGRAMS: &str = "cp find ls md5sum mkdir mv rm rmdir sha1sum sha256sum touch";
 
     /// A temporary folder in which bash runs.
     struct Bash(PathBuf);

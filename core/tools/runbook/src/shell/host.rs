@@ -19,6 +19,7 @@ use vitrine_report::runbook::{LineNumber, Topic};
 use vitrine_report::{Level, SECOND_US};
 use vitrine_shell::filters::{FILTERS, filter};
 use vitrine_shell::options::Options;
+use vitrine_shell::programs::text::TextHost;
 use vitrine_shell::syntax::{Command, Kind, Statement, is_name_char};
 use vitrine_shell::{Builtins, Dialect, Halt, Host, Run, Scripts, boxed, within_limit};
 
@@ -319,6 +320,16 @@ impl Host for Shell {
     fn compared_carriage_return(&mut self) {
         let text = "This compares a value that ends with a carriage return, as the lines of INFO and the output of `docker exec -t` and `ssh -t` do.";
         self.rehearsal.add_finding(Level::Warning, Topic::Script, text, "Remove it first: `| tr -d '\\r'`.");
+    }
+}
+
+impl TextHost for Shell {
+    fn random_bits(&mut self) -> u64 {
+        self.random.borrow_mut().next_u64()
+    }
+
+    fn report_invalid_input(&mut self, message: &str) -> Run {
+        self.fail(message.into(), "Select one value with `-o jsonpath`, and remove any `\\r` or quotes.", 1)
     }
 }
 

@@ -16,7 +16,9 @@ use vitrine_kubernetes::image::Image;
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, SECOND_US};
 use vitrine_shell::options::Options;
-use vitrine_shell::{Configure, Flow, Halt, Host, Run, boxed, refuse_builtin};
+use vitrine_shell::{
+    Configure, Flow, Halt, Host, Run, ScriptSource, Scripts, ShellCall, boxed, refuse_builtin,
+};
 
 /// A sentinel value for the unread rest of a script that a shell reads from standard input.
 const REST_OF_SCRIPT: &str = "\n \n\t\n";
@@ -52,14 +54,13 @@ impl Shell {
 
     /// Runs a script in a new shell. Conditions around it do not suspend its `set -e`.
     pub async fn child_shell(&mut self, scope: Scope, script: &str) -> Run {
-        let list = self.parsed(script)?;
-        // `guards` counts the enclosing conditions that suppress `set -e`. A new shell inherits none.
-        let guards = std::mem::take(&mut self.guards);
-        let logins = self.login_scopes.len();
-        self.status = 0;
-        let result = boxed(|| self.subshell(scope, &list)).await;
-        self.guards = guards;
+        self.shell_with_flags(scope, &[], script).await
+    }
 
+    async fn shell_with_flags(&mut self, scope: Scope, flags: &[String], script: &str) -> Run {
+        let logins = self.login_scopes.len();
+        let list = self.parsed(script)?;
+        let result = boxed(|| self.run_in_new_shell(scope, flags, &list)).await;
         if self.login_scopes.len() > logins {
             self.login_scopes.truncate(logins);
             return Err(
@@ -224,35 +225,25 @@ impl Shell {
             };
         }
 
-        let is_dash = name == "sh" && self.published_image().is_some_and(|it| it.is_debian());
-        let options = Options::leading(args, "o");
-        options.only(name, "c s e u x o l login norc noprofile")?;
-
-        // `set_option` acts on the current scope, so swap the child's scope in while applying the options.
-        let child = self.scope.inherited();
-        let parent = std::mem::replace(&mut self.scope, child);
-        let letters =
-            [("e", "errexit"), ("u", "nounset"), ("x", "xtrace")].into_iter().filter(|it| options.has(it.0));
-        let result = letters
-            .map(|it| it.1)
-            .chain(options.values("o"))
-            .try_for_each(|name| self.set_option(name, true));
-        let mut scope = std::mem::replace(&mut self.scope, parent);
-        result?;
+        Options::leading(args, "o").only(name, "c s e u x o l login norc noprofile")?;
+        let call = ShellCall::of(name, args).ok_or("Write the commands after `-c`, in quotes.")?;
+        let mut scope = call.scope(&self.scope);
         scope.echo_takes_escapes = name == "sh";
-        scope.is_dash = is_dash;
+        scope.is_dash = name == "sh" && self.published_image().is_some_and(|it| it.is_debian());
 
-        let (script, args) = match &options.rest[..] {
-            [script, args @ ..] if options.has("c") => (script.clone(), args),
-            args @ [file, ..] if !options.has("s") => (self.read_file(file)?, args),
-            args => {
-                scope.arguments = args.to_vec();
+        let script = match call.source {
+            ScriptSource::Inline(script) => script.to_owned(),
+            ScriptSource::File(path) => self.read_file(path)?,
+            ScriptSource::Input => {
+                // `set_options` acts on the current scope.
+                let parent = std::mem::replace(&mut self.scope, scope);
+                let result = if call.flags.is_empty() { Ok(0) } else { self.set_options(&call.flags) };
+                let scope = std::mem::replace(&mut self.scope, parent);
+                result?;
                 return boxed(|| self.login_shell(scope)).await;
             }
         };
-        scope.variables.insert("0".into(), vec![args.first().map_or(name, String::as_str).to_owned()].into());
-        scope.arguments = args.iter().skip(1).cloned().collect();
-        boxed(|| self.child_shell(scope, &script)).await
+        boxed(|| self.shell_with_flags(scope, &call.flags, &script)).await
     }
 
     /// Runs `timeout`. The status is 124 (137 with SIGKILL) if the time limit expires first.

@@ -11,6 +11,7 @@ mod coverage;
 mod data;
 mod declarations;
 mod docker;
+mod files;
 mod findings;
 mod folders;
 mod functions;

@@ -25,62 +25,23 @@ mod scenario_lines;
 mod upgrades;
 mod usage;
 
+pub use files::commands::{cd, change as change_files};
 pub use files::data_folders::data_folder_on_host;
 
 use crate::programs::{NO_EFFECT_PROGRAMS, READERS, TOOLS, is_program};
 use crate::script::packages::package_change;
 use crate::shell::Shell;
 use crate::words::clipped;
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use vitrine_core::sim::language::nearest;
 use vitrine_import::word_list::is_in;
 use vitrine_machine::processes::{find, kill};
-use vitrine_shell::options::Options;
+use vitrine_shell::programs::text;
 use vitrine_shell::{Run, boxed};
 
 /// How long a program takes to start, in virtual microseconds.
 const START_US: u64 = 10_000;
 
 impl Shell {
-    /// Runs `openssl rand -hex BYTES`. Base64 is refused, because a `/` in a password breaks some scripts
-    /// only intermittently.
-    fn random_hex(&mut self, args: &[String]) -> Run {
-        let bytes = args.join(" ").strip_prefix("rand -hex ").and_then(|count| count.parse::<u8>().ok());
-        let bytes =
-            bytes.ok_or("The output of this `openssl` is not simulated. Write `openssl rand -hex 32`.")?;
-        let mut rng = vitrine_core::rng::Rng::new(self.rehearsal.now_us());
-        let text = (0..bytes).fold(String::new(), |text, _| text + &format!("{:02x}", rng.next_u64() as u8));
-        self.print(&(text + "\n"))
-    }
-
-    fn base64(&mut self, args: &[String]) -> Run {
-        let options = Options::of(args, "w wrap");
-        options.only("base64", "d D decode w wrap")?;
-        let text = match &options.rest[..] {
-            [path] if path != "-" => self.read_file(path)?,
-            [] | [_] => self.input.as_mut().map(std::mem::take).unwrap_or_default(),
-            _ => return Err("`base64` takes one file. Use a pipe.".into()),
-        };
-        if options.has("d D decode") {
-            let Ok(bytes) = STANDARD.decode(text.replace('\n', "")) else {
-                let advice = "Select one value with `-o jsonpath`, and remove any `\\r` or quotes.";
-                return self.fail("base64: invalid input".into(), advice, 1);
-            };
-            return self.print(
-                &String::from_utf8(bytes).map_err(|_| "Binary data is not supported here. Use text.")?,
-            );
-        }
-        let encoded = STANDARD.encode(text);
-        match options.number("w wrap")?.unwrap_or(76) {
-            0 => self.print(&encoded),
-            width => {
-                let lines = encoded.as_bytes().chunks(width).map(|line| String::from_utf8_lossy(line) + "\n");
-                self.print(&lines.collect::<String>())
-            }
-        }
-    }
-
     /// Runs an external program.
     pub async fn tool(&mut self, name: &str, args: &[String]) -> Run {
         let name = name.trim_end_matches(".exe");
@@ -102,8 +63,13 @@ impl Shell {
         if let Some(change) = package_change(name, args) {
             return self.change_package(name, args, change).await;
         }
-        if is_in("du stat", name)
-            && let Some(size) = self.size_of_copy(name, args)
+        if name == "du"
+            && let Some(result) = files::commands::du(self, args)
+        {
+            return result;
+        }
+        if name == "stat"
+            && let Some(size) = self.size_of_copy(args)
         {
             return self.print(&size);
         }
@@ -123,7 +89,11 @@ impl Shell {
             "docker" | "docker-compose" | "podman" => boxed(|| self.docker(name, args)).await,
             "kubectl" => boxed(|| self.kubectl(args)).await,
             "helm" => self.helm(args),
-            "base64" => self.base64(args),
+            // A `/` in a password breaks some scripts only intermittently, so Base64 is refused.
+            "openssl" if !args.join(" ").starts_with("rand -hex ") => {
+                Err("The output of this `openssl` is not simulated. Write `openssl rand -hex 32`.".into())
+            }
+            "base64" | "openssl" => text::run(self, name, args),
             "systemctl" | "service" => boxed(|| self.systemctl(name, args)).await,
             "redis-server" | "valkey-server" | "redis-sentinel" | "valkey-sentinel" => {
                 self.start_server(name, args).await
@@ -139,19 +109,18 @@ impl Shell {
                 });
                 self.print(&(answer.unwrap_or_default() + "\n"))
             }
-            "rm" => self.remove(args),
-            "cp" | "scp" | "rsync" | "mv" => self.copy(name, args),
+            "rm" => files::commands::change(self, name, args),
+            "cp" | "scp" | "rsync" | "mv" => files::commands::copy(self, name, args),
             "mkdir" => {
                 self.check_permissions(name, args);
-                self.make_folders(args)
+                files::commands::change(self, name, args)
             }
             "nc" => self.netcat(args).await,
-            "ls" => self.list_files(args),
+            "ls" => files::commands::ls(self, args),
             "sync" => self.sync(),
             "find" => self.find_files(args),
             "gzip" | "gunzip" | "zcat" => self.gzip(name, args),
             "uname" if args.iter().all(|arg| arg == "-s") => self.print("Linux\n"),
-            "openssl" => self.random_hex(args),
             _ if is_in(READERS, name) => self.run_read_only(name),
             _ if name.starts_with("mkfs") => self.make_file_system(),
             _ if NO_EFFECT_PROGRAMS.contains(&name) && self.conditions == 0 => {

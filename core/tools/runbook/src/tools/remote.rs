@@ -219,7 +219,7 @@ impl Shell {
         }
         let pods = match &words[..] {
             ["exec", _, _, ..] => return boxed(|| self.kubectl_exec(&options)).await,
-            ["cp", ..] => return self.copy("kubectl", &options.rest[1..]),
+            ["cp", ..] => return crate::tools::files::commands::copy(self, "kubectl", &options.rest[1..]),
             ["get" | "logs" | "describe", ..] if !self.output_matters() => {
                 self.rehearsal.record_output("This changes nothing in the simulator.", 1);
                 return Ok(0);

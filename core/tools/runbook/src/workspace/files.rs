@@ -3,7 +3,7 @@
 //! The check has no real disks. It knows the servers' own files, and records here what the script does
 //! elsewhere.
 
-use super::location::FileKey;
+use super::location::{FileKey, HOME};
 use super::upgrades::Upgrades;
 use crate::journal::{Storage, StoredCopy};
 use vitrine_collections::{OrdMap, OrdSet};
@@ -71,6 +71,25 @@ pub struct Files {
     pub archives: OrdMap<FileKey, Vec<StoredCopy>>,
     /// The data files at each URL that a declared program has copied a file to.
     pub uploads: OrdMap<String, Vec<StoredCopy>>,
+}
+
+impl Files {
+    /// Returns the relative paths of the files and folders that the script has created in a folder. Those of
+    /// folders end with `/`.
+    pub fn paths_below(&self, folder: &FileKey) -> Vec<String> {
+        let inner = |key: &FileKey| {
+            // The paths in the home directory are relative.
+            let path = match &folder.path[..] {
+                "" | HOME => Some(&key.path[..])
+                    .filter(|path| !path.starts_with(['/', '~']) && !path.starts_with("../")),
+                prefix => key.path.strip_prefix(prefix.trim_end_matches('/'))?.strip_prefix('/'),
+            };
+            path.filter(|path| key.machine == folder.machine && !path.is_empty()).map(str::to_owned)
+        };
+        let folders = self.entries.iter().filter(|(_, entry)| **entry != Entry::Missing);
+        let folders = folders.filter_map(|(key, _)| Some(inner(key)? + "/"));
+        folders.chain(self.created.keys().filter_map(inner)).collect()
+    }
 }
 
 /// The kernel settings that a runbook has changed, such as transparent huge pages.

@@ -43,6 +43,12 @@ impl Location {
         FileKey { machine, path: path.to_owned() }
     }
 
+    /// Returns the location of a relative path in this folder.
+    pub fn child(&self, inner: &str) -> Location {
+        let path = if self.path.is_empty() { inner.to_owned() } else { format!("{}/{inner}", self.path) };
+        Location { path: normalized(&path), place: self.place.clone() }
+    }
+
     pub fn is_in_container(&self) -> bool {
         self.place.as_ref().is_some_and(|place| place.is_container)
     }
@@ -102,6 +108,17 @@ impl Location {
 pub fn parent(at: &Location) -> Option<Location> {
     let (folder, _) = at.path.rsplit_once('/').filter(|(folder, _)| !folder.is_empty())?;
     Some(Location { path: folder.to_owned(), place: at.place.clone() })
+}
+
+/// Removes the `.` and `..` of a path. A relative one stays relative, because its folder may be unknown.
+pub fn normalized(path: &str) -> String {
+    let mut parts = Vec::new();
+    for part in path.split('/').filter(|part| !matches!(*part, "" | ".")) {
+        if part != ".." || parts.pop().is_none() {
+            parts.push(part);
+        }
+    }
+    format!("{}{}", if path.starts_with('/') { "/" } else { "" }, parts.join("/"))
 }
 
 /// Resolves a path on a host. A script starts in its home directory, which is also a Compose project's folder.

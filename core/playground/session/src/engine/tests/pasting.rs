@@ -109,7 +109,7 @@ fn the_paths_of_a_package_lead_to_the_default_server() {
     );
     says(engine, "cat /var/lib/redis/appendonlydir/*.incr.aof", "$5\nplums");
     says(engine, "cat appendonly.aof", "A similar file is A1/appendonlydir/");
-    says(engine, "mv A1/appendonlydir /data", "onto itself");
+    says(engine, "mv A1/appendonlydir /data", "into itself");
 }
 
 #[test]
@@ -479,8 +479,7 @@ fn the_tools_of_a_backup_script_name_an_alternative() {
     for line in ["tar -czf a.tgz A1", "gzip a", "gunzip a.gz", "zcat a.gz"] {
         says(engine, line, "here. To back up or restore files, type cp -r");
     }
-    says(engine, "find . -name '*.gz' -delete", "type rm");
-    says(engine, "find . -name '*.gz'", "Type ls");
+    says(engine, "stat A1", "Type ls");
 }
 
 #[test]

@@ -221,5 +221,5 @@ fn a_new_container_has_a_new_log_and_its_images_defaults() {
     works(engine, "docker run -d --name shop -v ./a.conf:/a.conf redis:6 /a.conf");
     assert_eq!(paste(engine, "docker logs shop | grep -c Ready"), "1");
     assert_eq!(paste(engine, "ask() { docker exec shop redis-cli $@; }\nask DEBUG SLEEP 0"), "OK");
-    assert_eq!(paste(engine, "docker exec shop du -h /a.conf"), "4K\t/a.conf");
+    assert_eq!(paste(engine, "docker exec shop du -h /a.conf"), "4.0K\t/a.conf");
 }

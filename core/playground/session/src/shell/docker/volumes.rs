@@ -119,6 +119,6 @@ impl Shell {
                 *path = self.container(name)?.host_path(&join("/", inner)) + ending;
             }
         }
-        self.copy_files("cp", &paths)
+        self.file_program("cp", &paths)
     }
 }

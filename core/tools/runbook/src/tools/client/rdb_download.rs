@@ -17,7 +17,7 @@ use vitrine_core::sim::model::Op;
 use vitrine_core::sim::size::SizeTask;
 use vitrine_kubernetes::container::redis_cli::Invocation;
 use vitrine_report::{NodeId, SECOND_US};
-use vitrine_shell::file_tools::{IS_DIRECTORY, NOT_FOUND};
+use vitrine_shell::errno::{IS_DIRECTORY, NOT_FOUND};
 use vitrine_shell::{Halt, Run};
 
 /// The maximum duration of a download, besides the time for a declared size, in virtual microseconds.

@@ -264,7 +264,7 @@ impl Shell {
                 let args = [args, &["--no-start".to_owned()]].concat();
                 boxed(|| self.change_containers("up", frontend, &args)).await
             }
-            "cp" => crate::tools::usage::check("cp", args).and_then(|()| self.copy("docker", args)),
+            "cp" => crate::tools::usage::check("cp", args).and_then(|()| crate::tools::files::commands::copy(self, "docker", args)),
             "ps" | "ls" => self.list_containers(frontend, args),
             "inspect" => self.inspect(args),
             "logs" => self.container_logs(frontend, args),

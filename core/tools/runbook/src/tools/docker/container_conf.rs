@@ -17,7 +17,7 @@ use vitrine_core::sim::model::{ConfMount, Op, Restored, Storage};
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId};
 use vitrine_shell::Run;
-use vitrine_shell::file_tools::{BUSY, READ_ONLY};
+use vitrine_shell::errno::{BUSY, READ_ONLY};
 
 const MOUNT_IT: &str = "Mount the file's folder from the host, and edit the file there.";
 

@@ -1,12 +1,12 @@
 //! Supplies the backups that predate a runbook, and simulates the programs that compress, measure and prune
-//! backups: `gzip`, `du`, `stat` and `find`.
+//! backups: `gzip`, `stat` and `find`.
 //!
 //! The check does not have the user's real backup. With `--var /backup/monday.rdb=db1`, `make_backups` saves
 //! a dump of db1 in its place, and `find_backup` puts it at that path when the script first uses it. The live
 //! data is then changed (it *diverges*), so that a restore has a visible effect.
 
 use crate::shell::Shell;
-use crate::words::{clipped, file_name};
+use crate::words::{clipped, file_name, names};
 use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::location::Location;
 use vitrine_collections::OrdMap;
@@ -97,8 +97,17 @@ impl Shell {
         // The user may have spelled the path as the script does.
         let dotted = format!("./{}", location.path);
         let is_dotted = self.rehearsal.stand_ins.given.contains_key(&dotted);
-        self.rehearsal.stand_in(if is_dotted { &dotted } else { &location.path }, HINT);
+        let given = self.rehearsal.stand_in(if is_dotted { &dotted } else { &location.path }, HINT);
         let file = self.files.backups.get(&location.path).cloned().ok_or_else(|| {
+            if let Some(given) = given {
+                let nodes = self.rehearsal.world.present_nodes();
+                return self.rehearsal.request_input(format!(
+                    "No node is named `{}`, so the backup `{}` is not available. Enter the node whose dump to use: {}.",
+                    clipped(given, 1),
+                    clipped(&location.path, 1),
+                    names(&Vec::from_iter(nodes.iter().map(|(_, entry)| &entry.name)))
+                ));
+            }
             self.rehearsal.request_input(format!(
                 "The backup `{}` is not available. If you mean a server's own dump, the path is wrong: the data folder is {}. \
                  Enter a node whose dump to use instead (`{}`), or copy it from a node above.",
@@ -148,26 +157,12 @@ impl Shell {
         Ok(0)
     }
 
-    /// Returns what `du -h FILE` or `stat -c %s FILE` prints for a copy.
-    pub(in crate::tools) fn size_of_copy(&self, name: &str, args: &[String]) -> Option<String> {
+    /// Returns what `stat -c %s FILE` prints for a copy.
+    pub(in crate::tools) fn size_of_copy(&self, args: &[String]) -> Option<String> {
         let options = Options::of(args, "c format");
-        let [path] = &options.rest[..] else { return None };
-        let FileContent::Copy { node, path: stashed_path } =
-            self.files.created.get(&self.location(path).key())?
-        else {
-            return None;
-        };
-        let len = self.rehearsal.world.read_file(&self.rehearsal.name(*node), stashed_path)?.len();
-        let kib = len.div_ceil(4096) * 4;
-        match name {
-            "stat" if options.value("c format") == Some("%s") => Some(format!("{len}\n")),
-            "du" if options.has("h") && options.only(name, "h s").is_ok() => {
-                let (size, unit) = if kib < 1024 { (kib as f64, 'K') } else { (kib as f64 / 1024.0, 'M') };
-                let size = if size < 10.0 { format!("{size:.1}") } else { size.ceil().to_string() };
-                Some(format!("{size}{unit}\t{path}\n"))
-            }
-            _ => None,
-        }
+        let ([path], Some("%s")) = (&options.rest[..], options.value("c format")) else { return None };
+        let content = self.files.created.get(&self.location(path).key())?;
+        matches!(content, FileContent::Copy { .. }).then(|| format!("{}\n", self.len_of(content)))
     }
 
     /// Runs `find`, which may only list files or prune backups that are older than the runbook.

@@ -239,7 +239,8 @@ impl Shell {
         let rest = &path[depth..];
         let config = self.config_of(node);
         let name = rest.first().copied().unwrap_or("*");
-        if !is_data_name(name, &config) {
+        // A server has no folder inside that of its AOF.
+        if !is_data_name(name, &config) || rest.len() > 2 {
             return None;
         }
 

@@ -1,5 +1,4 @@
-//! Simulates glob patterns, file tests such as `[ -f PATH ]`, `cd`, `mkdir`, `mktemp` and `touch` in a
-//! runbook.
+//! Simulates glob patterns and file tests such as `[ -f PATH ]` in a runbook.
 //!
 //! The check cannot see the user's file system. It knows only the paths that the script has created or
 //! removed, and a node's data and configuration. If the script depends on any other path, the command either
@@ -11,13 +10,12 @@
 
 use crate::shell::{NAMES_MAX, Shell};
 use crate::words::{clipped, file_name};
-use crate::workspace::files::{Entry, FileContent};
+use crate::workspace::files::Entry;
 use crate::workspace::location::{FileKey, HOME, Location, parent};
 use vitrine_collections::OrdSet;
 use vitrine_kubernetes::container::File;
 use vitrine_report::runbook::Pace;
-use vitrine_shell::file_tools::{EXISTS, NOT_DIRECTORY, NOT_FOUND};
-use vitrine_shell::options::Options;
+use vitrine_shell::programs::files::{self, matching_names, test_entry};
 use vitrine_shell::streams::{Reader, Sink};
 use vitrine_shell::{Run, matches_glob};
 
@@ -69,14 +67,16 @@ impl Shell {
     /// Returns the sorted names in a folder that the script has created.
     pub(in crate::tools) fn names_in(&self, folder: &Location) -> Option<Vec<String>> {
         self.entry(folder).filter(|entry| *entry == Entry::NewFolder)?;
-        let machine = folder.key().machine;
-        let prefix = format!("{}/", folder.key().path);
-        let folders =
-            self.files.entries.iter().filter(|(_, entry)| **entry != Entry::Missing).map(|(key, _)| key);
-        let paths = self.files.created.keys().chain(folders).filter(|key| key.machine == machine);
-        let names = paths.filter_map(|key| key.path.strip_prefix(&prefix)?.split('/').next());
-        let names: OrdSet<&str> = names.collect();
+        let paths = self.files.paths_below(&folder.key());
+        let names: OrdSet<&str> = paths.iter().filter_map(|path| path.split('/').next()).collect();
         Some(names.into_iter().map(str::to_owned).collect())
+    }
+
+    /// Records that the script has created a folder, with those of its parents that were missing.
+    pub(super) fn record_new_folder(&mut self, folder: Location) -> Run<()> {
+        let folders = std::iter::successors(Some(folder), parent).take(ANCESTORS_MAX);
+        let missing = Vec::from_iter(folders.filter(|folder| self.entry(folder) == Some(Entry::Missing)));
+        missing.iter().try_for_each(|folder| self.set_entry(folder, Entry::NewFolder))
     }
 
     /// Expands a pattern. See [`vitrine_shell::Host::files_like`].
@@ -100,11 +100,10 @@ impl Shell {
         // In a folder that the script has created, all names are known.
         let folder = &word[..word.rfind('/').map_or(0, |at| at + 1)];
         let name = file_name(pattern);
-        if let Some(mut names) = self.names_in(&self.location(folder)).filter(|_| !word.ends_with('/')) {
-            names.retain(|entry_name| {
-                matches_glob(name, entry_name) && (!entry_name.starts_with('.') || name.starts_with('.'))
-            });
-            return Ok(Some(names.into_iter().map(|entry_name| format!("{folder}{entry_name}")).collect()));
+        if let Some(names) = self.names_in(&self.location(folder)).filter(|_| !word.ends_with('/')) {
+            return Ok(Some(
+                matching_names(name, names).iter().map(|name| format!("{folder}{name}")).collect(),
+            ));
         }
 
         // These programs get the pattern itself. Remember that a shell would have expanded it.
@@ -181,41 +180,60 @@ impl Shell {
             };
         }
 
+        let is_installed = |location: &Location| {
+            location.path.contains("/bin/") && crate::programs::is_program(file_name(path))
+        };
+        let location = self.location(path);
+        if path == "/dev/null" {
+            return Ok(matches!(operator, "-e" | "-r" | "-w" | "-c"));
+        } else if self.entry(&location).is_none() && is_installed(&location) {
+            return Ok(matches!(operator, "-e" | "-f" | "-r" | "-s" | "-x"));
+        } else if operator == "-s" && self.streams.is_being_written(path) {
+            return Err(
+                "This file is still open for writing. Test it after the redirection has ended.".into()
+            );
+        }
+        test_entry(operator, self.tested_entry(path)?)
+    }
+
+    /// Returns what is at a path that the script tests. Fails if that is unknown.
+    pub(super) fn tested_entry(&mut self, path: &str) -> Run<files::Entry> {
+        // The length of such a file is unknown, but it is not empty.
+        const SOME_FILE: files::Entry = files::Entry::File(1);
         let location = self.location(path);
         self.find_backup(&location)?;
-        let is_installed = location.path.contains("/bin/") && crate::programs::is_program(file_name(path));
-        let entry = match self.entry(&location) {
-            _ if path.is_empty() => Entry::Missing,
-            _ if path == "/dev/null" => return Ok(matches!(operator, "-e" | "-r" | "-w" | "-c")),
-            Some(entry) => entry,
-            None if is_installed => return Ok(matches!(operator, "-e" | "-f" | "-r" | "-s" | "-x")),
-            None => match self.data_at(&location)? {
-                Some(data) if data.pattern == "*" && operator != "-f" => Entry::Folder,
-                Some(data) if data.pattern != "*" && self.files_of(&data).is_empty() => Entry::Missing,
-                Some(data) if data.pattern != "*" && file_name(path).contains('.') => Entry::File,
-                Some(data) if data.pattern != "*" => Entry::Folder,
-                _ => self.text_at(&location).map(|_| Entry::File).map_err(|_| {
-                    format!(
-                        "It is not known whether `{}` exists. Remove this test, or create it above.",
-                        clipped(path, 1)
-                    )
-                })?,
-            },
-        };
+        if let Some(content) = self.files.created.get(&location.key()) {
+            return Ok(files::Entry::File(self.len_of(content)));
+        }
 
-        let is_empty = matches!(self.files.created.get(&location.key()), Some(FileContent::Text(text)) if text.is_empty());
-        Ok(match (operator, entry) {
-            ("-e" | "-r" | "-w" | "-f" | "-d" | "-s" | "-x" | "-L", Entry::Missing) => false,
-            ("-e" | "-r" | "-w", _) => true,
-            ("-s", _) if !self.streams.is_being_written(path) => !is_empty,
-            ("-f", _) => entry == Entry::File,
-            ("-d", _) => entry != Entry::File,
-            _ => {
-                return Err(
-                    format!("The test `{operator}` is not supported here. Use `-e`, `-f` or `-d`.").into()
-                );
-            }
-        })
+        match self.entry(&location) {
+            _ if path.is_empty() => return Ok(files::Entry::Missing),
+            Some(Entry::Folder | Entry::NewFolder) => return Ok(files::Entry::Folder),
+            _ if !self.files.paths_below(&location.key()).is_empty() => return Ok(files::Entry::Folder),
+            Some(_) => return Ok(files::Entry::Missing),
+            None => {}
+        }
+        match self.data_at(&location)? {
+            Some(data) if data.pattern == "*" => Ok(files::Entry::Folder),
+            Some(data) if self.files_of(&data).is_empty() => Ok(files::Entry::Missing),
+            Some(_) if file_name(path).contains('.') => Ok(SOME_FILE),
+            Some(_) => Ok(files::Entry::Folder),
+            None if self.text_at(&location).is_ok() || self.is_project_file(&location) => Ok(SOME_FILE),
+            None => Err(format!(
+                "It is not known whether `{}` exists. Remove this test, or create it above.",
+                clipped(path, 1)
+            )
+            .into()),
+        }
+    }
+
+    /// Returns whether a file of the opened Compose project is at a location. The project's real folder is
+    /// unknown, so it is taken to be the working directory.
+    fn is_project_file(&self, location: &Location) -> bool {
+        let originals = self.rehearsal.originals();
+        let is_on_host = !location.is_in_container() && self.rehearsal.containers.helper.is_none();
+        let mut paths = originals.project.iter().flat_map(|project| project.paths());
+        is_on_host && paths.any(|path| self.location(path).key() == location.key())
     }
 
     /// Returns `$PWD`.
@@ -224,141 +242,5 @@ impl Shell {
             folder if folder.starts_with('/') => folder.clone(),
             folder => format!("{HOME}/{folder}").trim_end_matches('/').to_owned(),
         }
-    }
-
-    /// Runs `cd`.
-    pub fn change_folder(&mut self, args: &[String]) -> Run {
-        let options = Options::leading(args, "");
-        options.only("cd", "P L")?;
-        let path = match &options.rest[..] {
-            [] => HOME.to_owned(),
-            [path] if path == "-" => {
-                let before = self.scope.variables.get("OLDPWD").and_then(|all| all.first()).cloned();
-                let before = before.ok_or("There is no previous folder. Write its path.")?;
-                self.print(&format!("{before}\n")).map(|_| before)?
-            }
-            [path] => path.clone(),
-            _ => return Err("`cd` takes one folder. Put it in quotes.".into()),
-        };
-
-        let location = self.location(&path);
-
-        // An unknown folder exists if the script has put files into it, or if its name is typical for Redis.
-        let probably_exists =
-            ["redis", "valkey", "data", "backup", "cluster"].iter().any(|word| location.path.contains(word))
-                || matches!(self.data_at(&location), Ok(Some(_)));
-        let machine = location.key().machine;
-        let folder = location.key().path + "/";
-        let has_files =
-            self.files.created.keys().any(|it| it.machine == machine && it.path.starts_with(&folder));
-        match self.entry(&location) {
-            None if has_files || matches!(file_name(&path), "." | "..") => {}
-            Some(Entry::Missing) => {
-                return self.print_error(&format!("cd: {path}: {NOT_FOUND}"), 1);
-            }
-            Some(Entry::File) => return self.print_error(&format!("cd: {path}: {NOT_DIRECTORY}"), 1),
-            None if !probably_exists && self.guards > 0 => {
-                let path = clipped(&path, 1);
-                return Err(format!(
-                    "It is not known whether `{path}` exists. Write `mkdir -p {path}` above."
-                )
-                .into());
-            }
-            None if !probably_exists => {
-                self.assume(format!("The check assumes that `{}` exists.", clipped(&path, 1)), "")
-            }
-            _ => {}
-        }
-
-        if !location.path.is_empty() && location.path != HOME {
-            self.assume_project_folder(&path);
-        }
-
-        let before = self.working_folder();
-        self.scope.export("OLDPWD", &before);
-        self.scope.folder = if location.path == HOME { String::new() } else { location.path };
-        Ok(0)
-    }
-
-    /// Runs `mkdir`.
-    pub(in crate::tools) fn make_folders(&mut self, args: &[String]) -> Run {
-        let options = Options::of(args, "m");
-        options.only("mkdir", "m p parents v")?;
-        let makes_parents = options.has("p parents");
-        let mut status = 0;
-        for path in &options.rest {
-            let location = self.location(path);
-            let lacks_parent =
-                parent(&location).is_some_and(|folder| self.entry(&folder) == Some(Entry::Missing));
-            match self.entry(&location) {
-                Some(Entry::Folder | Entry::NewFolder) if makes_parents => {}
-                Some(Entry::Missing) if lacks_parent && !makes_parents => {
-                    status = self
-                        .print_error(&format!("mkdir: cannot create directory '{path}': {NOT_FOUND}"), 1)?;
-                }
-                Some(Entry::Missing) => {
-                    let folders: Vec<Location> =
-                        std::iter::successors(Some(location), parent).take(ANCESTORS_MAX).collect();
-                    let missing = folders.iter().filter(|folder| self.entry(folder) == Some(Entry::Missing));
-                    for folder in missing.collect::<Vec<_>>() {
-                        self.set_entry(folder, Entry::NewFolder)?;
-                    }
-                }
-                Some(_) => {
-                    status =
-                        self.print_error(&format!("mkdir: cannot create directory '{path}': {EXISTS}"), 1)?
-                }
-                // The files in a data folder belong to the node.
-                None if self.data_at(&location) != Ok(None) => {}
-                None if makes_parents => self.set_entry(&location, Entry::Folder)?,
-                None if self.guards > 0 => {
-                    return Err(format!(
-                        "It is not known whether `{}` exists. Write `mkdir -p`.",
-                        clipped(path, 1)
-                    )
-                    .into());
-                }
-                None => self.set_entry(&location, Entry::NewFolder)?,
-            }
-        }
-        if options.has("v") { self.print_unknown("mkdir -v").map(|_| status) } else { Ok(status) }
-    }
-
-    /// Runs `mktemp`. A counter replaces the random part, so that runs are repeatable.
-    pub fn make_temporary(&mut self, args: &[String]) -> Run {
-        let options = Options::of(args, "p suffix");
-        options.only("mktemp", "d directory p q t suffix")?;
-        let template = options.rest.first().map_or("tmp.XXXXXXXXXX", String::as_str);
-        let start = template.rfind("XXX").ok_or("The `mktemp` template needs `XXX`. Add it.")?;
-        let before = template[..start].trim_end_matches('X');
-        let after = &template[start + 3..];
-        let folder = options.value("p").or((options.has("t") || options.rest.is_empty()).then_some("/tmp"));
-
-        self.files.temporaries += 1;
-        let unique = format!("{:a>1$}", self.files.temporaries, template.len() - before.len() - after.len());
-        let folder = folder.map_or(String::new(), |folder| format!("{}/", folder.trim_end_matches('/')));
-        let path = [&folder, before, &unique, after, options.value("suffix").unwrap_or("")].concat();
-
-        let location = self.location(&path);
-        if options.has("d directory") {
-            self.set_entry(&location, Entry::NewFolder)?
-        } else {
-            self.store(&location, FileContent::Text(String::new()))?
-        }
-        self.print(&(path + "\n"))
-    }
-
-    pub fn touch(&mut self, args: &[String]) -> Run {
-        let options = Options::of(args, "");
-        options.only("touch", "")?;
-        for path in &options.rest {
-            let location = self.location(path);
-            if self.text_at(&location).is_err()
-                && self.entry(&location).is_none_or(|entry| entry == Entry::Missing)
-            {
-                self.store(&location, FileContent::Text(String::new()))?;
-            }
-        }
-        Ok(0)
     }
 }

@@ -12,7 +12,7 @@ use crate::words::{clipped, file_name};
 use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::hosts::resolve_nodes;
 use crate::workspace::kubectl::NO_HOST_FILES;
-use crate::workspace::location::{Location, is_nodes_conf, parent};
+use crate::workspace::location::{Location, is_nodes_conf, normalized, parent};
 use vitrine_core::config::Config;
 use vitrine_core::sim::model::Op;
 use vitrine_import::word_list::is_in;
@@ -33,14 +33,7 @@ impl Shell {
     /// Resolves a path against the working directory, and normalises it.
     pub fn full_path(&self, path: &str) -> String {
         let is_relative = !path.starts_with(['/', '~']) && !self.scope.folder.is_empty();
-        let whole = if is_relative { format!("{}/{path}", self.scope.folder) } else { path.to_owned() };
-        let mut parts = Vec::new();
-        for part in whole.split('/').filter(|part| !matches!(*part, "" | ".")) {
-            if part != ".." || parts.pop().is_none() {
-                parts.push(part);
-            }
-        }
-        format!("{}{}", if whole.starts_with('/') { "/" } else { "" }, parts.join("/"))
+        normalized(&if is_relative { format!("{}/{path}", self.scope.folder) } else { path.to_owned() })
     }
 
     /// Resolves a path on the current machine. In a helper container of `docker run`, mounts lead to the

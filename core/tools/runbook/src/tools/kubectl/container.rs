@@ -306,6 +306,10 @@ impl Shell {
                 Err("A relative path is not supported here. Write the full path.".into())
             };
         }
-        self.copy("kubectl", &[format!("{}:{path}", self.rehearsal.name(node)), to.clone()])
+        crate::tools::files::commands::copy(
+            self,
+            "kubectl",
+            &[format!("{}:{path}", self.rehearsal.name(node)), to.clone()],
+        )
     }
 }
