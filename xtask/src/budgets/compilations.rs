@@ -119,7 +119,7 @@ fn the_quick_page_and_the_tests_in_webassembly_share_one_build() {
 
 #[test]
 fn the_tests_of_each_package_share_one_build() {
-    let packages = "shell kubernetes core server servers import audit protocol oncall session course cli web browser-tests";
+    let packages = "shell kubernetes core server servers import failures audit protocol oncall session course cli web browser-tests";
     let alone = packages.split(' ').map(|package| format!("-p vitrine-{package}"));
     let selections = ["--workspace", "-p vitrine"].map(String::from).into_iter().chain(alone);
     assert_shared(&Vec::from_iter(selections.map(|selection| format!("{LINUX} {selection}"))));

@@ -7,7 +7,7 @@ const BROWSER: &[&str] = &["yew", "web-sys", "js-sys", "wasm-bindgen"];
 /// A crate's folder, the workspace crates that it may use, and prefixes of the libraries that it must not use.
 type Rule = (&'static str, &'static [&'static str], &'static [&'static str]);
 
-const RULES: [Rule; 19] = [
+const RULES: [Rule; 20] = [
     ("core/support/collections", &[], BROWSER),
     ("core/engine", &[], BROWSER),
     ("core/server", &["node"], BROWSER),
@@ -21,13 +21,15 @@ const RULES: [Rule; 19] = [
     ("core/platform/import", &["shell", "kubernetes", "core", "report"], BROWSER),
     ("core/platform/machine", &["shell", "kubernetes", "core", "report", "import"], BROWSER),
     ("core/tools/experiment", &["kubernetes", "core", "report"], BROWSER),
-    ("core/tools/audit", &["kubernetes", "core", "report", "import", "experiment"], BROWSER),
+    ("core/tools/failures", &["kubernetes", "core", "report", "import", "experiment"], BROWSER),
+    // The audit, the runbook check and on call are siblings: none uses another, and the session uses none of them.
+    ("core/tools/audit", &["kubernetes", "core", "report", "import", "experiment", "failures"], BROWSER),
     (
         "core/tools/runbook",
-        &["shell", "kubernetes", "core", "report", "import", "machine", "experiment", "audit"],
+        &["shell", "kubernetes", "core", "report", "import", "machine", "experiment", "failures"],
         BROWSER,
     ),
-    ("core/tools/oncall", &["core", "report", "import", "experiment", "audit", "protocol"], BROWSER),
+    ("core/tools/oncall", &["core", "report", "import", "experiment", "failures", "protocol"], BROWSER),
     (
         "core/playground/session",
         &["core", "report", "import", "machine", "shell", "kubernetes", "protocol"],

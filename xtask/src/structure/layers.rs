@@ -81,9 +81,9 @@ const IMPORTER: &[&str] = &[
     "changes describe kept offer originals unused",
 ];
 
-const AUDIT: &[&str] = &[
+const FAILURES: &[&str] = &[
     // Plain values.
-    "case cause compare diagnostics directives limits measurement",
+    "case cause compare directives limits measurement",
     // A world, and what can be read from it.
     "capacity connections containers gaps incidents lab names pods purpose renames",
     // The baseline and its clients.
@@ -91,11 +91,18 @@ const AUDIT: &[&str] = &[
     // One run of one failure.
     "attempts diagnose handover injection kubectl memory reboot shard_failures transactions trial",
     // The failures and the fixes to try.
-    "caches plan remedy",
+    "plan remedy",
     // Executing jobs, and merging their results.
-    "grid run_diagnostics runner",
+    "grid runner",
+    // Selected failures, for other tools.
+    "retest",
+];
+
+const AUDIT: &[&str] = &[
+    // The user's files, and what is reported.
+    "caches diagnostics patch run_diagnostics",
     // Whole audits.
-    "combine coordinator evaluation parallel retest",
+    "combine coordinator evaluation parallel",
 ];
 
 /// Each module is a layer of its own.
@@ -110,6 +117,7 @@ fn no_import_runs_upwards() {
     let of_crate = |folder| Imports::in_folder(folder, "crate::");
     assert_eq!(of_crate("core/engine/src").upwards(&[], ENGINE), NONE);
     assert_eq!(Imports::in_folder("core/sim", "crate::sim::").upwards(&[], SIMULATOR), SIMULATOR_EXCEPTIONS);
+    assert_eq!(of_crate("core/tools/failures/src").upwards(&[], FAILURES), NONE);
     assert_eq!(of_crate("core/tools/audit/src").upwards(&[], AUDIT), NONE);
     assert_eq!(
         of_crate("core/tools/runbook/src").upwards(&[], &Vec::from_iter(RUNBOOK.split_whitespace())),
@@ -123,7 +131,7 @@ fn no_import_runs_upwards() {
 
 #[test]
 fn no_modules_of_the_importer_or_the_audit_import_each_other() {
-    for folder in ["core/platform/import/src", "core/tools/audit/src"] {
+    for folder in ["core/platform/import/src", "core/tools/failures/src", "core/tools/audit/src"] {
         let cycles = Imports::in_folder(folder, "crate::").cycles();
         assert!(cycles.is_empty(), "move what these modules share into one below them: {cycles:#?}");
     }

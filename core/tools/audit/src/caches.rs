@@ -9,14 +9,14 @@
 //! A server with an `allkeys-*` policy and no persistence is a cache regardless, because it can evict any key and
 //! restarts empty. `purpose.rs` applies that rule, which is the only one for a scenario or the page's simulation.
 
-use crate::containers::is_persistent;
-use crate::directives::evicts_any_key;
-use crate::pods::container_of;
-use crate::purpose::has_failover;
-use crate::remedy::patch::Sources;
+use crate::patch::Sources;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Mount;
 use vitrine_experiment::layout::{Layout, config_of};
+use vitrine_failures::containers::is_persistent;
+use vitrine_failures::directives::evicts_any_key;
+use vitrine_failures::pods::container_of;
+use vitrine_failures::purpose::has_failover;
 use vitrine_kubernetes::manifest::Source;
 use vitrine_report::NodeId;
 

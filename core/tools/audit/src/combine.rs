@@ -3,18 +3,18 @@
 //! This serves `vitrine audit --patch`. Each fix has been tested alone, but two may conflict. So `combine`
 //! tries them all together, and drops the fix of the least severe flaw until the rest work.
 
-use crate::cause::Cause;
-use crate::compare::gains;
-use crate::grid::Grid;
-use crate::remedy::apply::AOF_WARNING;
-use crate::remedy::edit::{Edit, Remedy};
-use crate::remedy::patch::{Sources, Texts};
-use crate::remedy::text::diff;
-use crate::retest::remedies;
-use crate::runner::Runner;
+use crate::patch::{Sources, Texts};
 use std::sync::Arc;
 use vitrine_core::sim::World;
 use vitrine_experiment::task::Task;
+use vitrine_failures::cause::Cause;
+use vitrine_failures::compare::gains;
+use vitrine_failures::grid::Grid;
+use vitrine_failures::remedy::apply::AOF_WARNING;
+use vitrine_failures::remedy::edit::{Edit, Remedy};
+use vitrine_failures::remedy::text::diff;
+use vitrine_failures::retest::remedies;
+use vitrine_failures::runner::Runner;
 use vitrine_report::audit::{Finding, Options, Report};
 
 /// A file before and after a patch.
@@ -110,7 +110,7 @@ impl Sources {
     pub fn combine(self: Arc<Self>, report: Report, options: Options) -> Task<'static, Patch> {
         Task::new(async move {
             let Some(world) = (self.import)(&Texts::new()) else { return Patch::default() };
-            let node_purposes = crate::purpose::of_cache_nodes(&world, &options);
+            let node_purposes = vitrine_failures::purpose::of_cache_nodes(&world, &options);
             let options = Options { purpose: Some(report.purpose), node_purposes, ..options };
             let remedy = |finding: &Finding| {
                 let fix =

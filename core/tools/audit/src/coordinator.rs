@@ -7,15 +7,15 @@
 //! A caller takes jobs from `next_job`, has a runner execute them, and passes each output to `finish_job`.
 //! The results collect in the *grid*, which has a cell for each failure of each target.
 
-use crate::cause::Cause;
 use crate::evaluation::{self, Evaluation};
-use crate::grid::{Evidence, Grid, headline};
-use crate::plan::Plan;
-use crate::remedy::patch::Sources;
-use crate::runner::{Candidate, Job, Output};
+use crate::patch::Sources;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use vitrine_collections::OrdMap;
+use vitrine_failures::cause::Cause;
+use vitrine_failures::grid::{Evidence, Grid, headline};
+use vitrine_failures::plan::Plan;
+use vitrine_failures::runner::{Candidate, Job, Output};
 use vitrine_report::audit::{CACHE_HINT, Failure, Fix, Options, Progress, Purpose, Report};
 use vitrine_report::numbers::names;
 use vitrine_report::{Level, Verdict};

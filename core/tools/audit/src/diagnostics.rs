@@ -4,10 +4,13 @@
 //! missing or not simulated. Both become a `Diagnostic`. An error fails the audit, and an unknown makes it
 //! incomplete, unless the user has accepted it.
 
-use crate::cause::Cause;
 use vitrine_collections::OrderBy;
-use vitrine_core::sim::model::{Gap, GapImpact, GapKind, Gaps};
-use vitrine_import::classes::{LIKELY_ERRORS, SHARED_CLAIM, UNKNOWN_IMAGE, WARNINGS};
+use vitrine_core::sim::model::Gaps;
+use vitrine_failures::cause::Cause;
+use vitrine_failures::gaps::{
+    GUESSED_SETTINGS, INCOMPLETE_INPUT, NOT_ACCEPTABLE, REJECTED_INPUT, UNSIMULATED_SCRIPT, of_gap,
+};
+use vitrine_import::classes::{SHARED_CLAIM, UNKNOWN_IMAGE};
 use vitrine_report::audit::{Diagnostic, Finding, Location, OLD_MODEL, Report, Severity};
 use vitrine_report::numbers::count;
 use vitrine_report::{Level, Verdict};
@@ -15,14 +18,9 @@ use vitrine_report::{Level, Verdict};
 /// The ID of a note on how the input was read.
 pub const ASSUMPTION: &str = "assumption";
 pub(crate) const DESIGN_LIMIT: &str = "design-limit";
-const GUESSED_SETTINGS: &str = "guessed-settings";
 pub(crate) const HIDDEN_COMMAND: &str = "hidden-command";
-const INCOMPLETE_INPUT: &str = "incomplete-input";
 pub(crate) const NOT_MEASURED: &str = "not-measured";
-const REJECTED_INPUT: &str = "rejected-input";
 pub(crate) const STALE_ACCEPTANCE: &str = "stale-acceptance";
-const UNSIMULATED_SCRIPT: &str = "unsimulated-script";
-const NOT_ACCEPTABLE: &str = "This cannot be accepted.";
 
 /// The IDs that are neither a cause nor the class of a gap.
 pub const IDS: [&str; 10] = [
@@ -72,41 +70,6 @@ pub(crate) fn withdraw(diagnostic: &mut Diagnostic) {
 /// anything is simulated.
 pub fn order(diagnostics: &mut [Diagnostic]) {
     diagnostics.order_by_key(|it| (it.is_routine, it.accepted.is_some(), it.severity, !it.is_input_error()));
-}
-
-/// Returns the diagnostic for a gap. The user can accept it by its ID, or with all unknowns, unless it is an error.
-pub(crate) fn of_gap(gap: &Gap, accepted: &[(String, String)], accepts_unknowns: bool) -> Diagnostic {
-    let mut diagnostic = match gap.class {
-        Some(class) => match class.impact {
-            GapImpact::Broken => Diagnostic::new(class.id, Severity::Error, &gap.text),
-            GapImpact::Unknown => Diagnostic::new(class.id, Severity::Unknown, &gap.text),
-            GapImpact::Harmless if WARNINGS.contains(&class) => {
-                Diagnostic::new(class.id, Severity::Warning, &gap.text)
-            }
-            GapImpact::Harmless => Diagnostic::routine(class.id, &gap.text),
-        },
-        None => {
-            let id = match gap.kind {
-                GapKind::Omitted | GapKind::ResourceType => INCOMPLETE_INPUT,
-                GapKind::Guessed => GUESSED_SETTINGS,
-                GapKind::Runtime | GapKind::Peripheral => UNSIMULATED_SCRIPT,
-                GapKind::Rejected => REJECTED_INPUT,
-            };
-            Diagnostic::new(id, Severity::Unknown, &gap.text)
-        }
-    };
-    diagnostic.location =
-        gap.source.as_ref().map(|it| Location { file: it.file.clone(), line: it.line.unwrap_or(1) as u32 });
-
-    let reason = accepted.iter().find(|(id, _)| *id == diagnostic.id).map(|(_, reason)| reason.clone());
-    if diagnostic.severity != Severity::Error && diagnostic.id != REJECTED_INPUT {
-        let is_likely_error = gap.class.is_some_and(|class| LIKELY_ERRORS.contains(&class));
-        let is_waived = accepts_unknowns && diagnostic.severity == Severity::Unknown && !is_likely_error;
-        diagnostic.accepted = reason.or(is_waived.then(|| "all unknowns are accepted".into()));
-    } else if reason.is_some() {
-        diagnostic.details.push(NOT_ACCEPTABLE.into());
-    }
-    diagnostic
 }
 
 /// Returns the diagnostics of an import, each once.

@@ -7,14 +7,14 @@
 //! *grid* holds the runs of all cases. A fix is *refuted* if it does not reduce its flaw, adds another, or
 //! leaves something unmeasured.
 
-use crate::case::Case;
-use crate::compare::{costs, gains, is_longer, loses_more};
-use crate::grid::Grid;
-use crate::measurement::{Harm, Measurement};
-use crate::runner::{Candidate, Job};
 use std::cmp::Reverse;
 use std::ops::Range;
 use vitrine_collections::{OrdSet, OrderBy};
+use vitrine_failures::case::Case;
+use vitrine_failures::compare::{costs, gains, is_longer, loses_more};
+use vitrine_failures::grid::Grid;
+use vitrine_failures::measurement::{Harm, Measurement};
+use vitrine_failures::runner::{Candidate, Job};
 use vitrine_report::audit::{Fix, Options};
 
 /// The report's remark on the runs that [`Evaluation::repeats`] omits.

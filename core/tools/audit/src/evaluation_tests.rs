@@ -2,10 +2,10 @@
 
 use crate::coordinator::Coordinator;
 use crate::evaluation::METHOD;
-use crate::plan::Plan;
-use crate::runner::{Job, Output, Runner};
 use vitrine_core::sim::language::Scenario;
 use vitrine_experiment::task::finish;
+use vitrine_failures::plan::Plan;
+use vitrine_failures::runner::{Job, Output, Runner};
 use vitrine_report::audit::{Failure, Options, Report};
 
 const SPLIT_BRAIN: &str = include_str!("../../../../tests/corpus/audit/split-brain.vitrine");

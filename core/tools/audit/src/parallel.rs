@@ -1,15 +1,15 @@
 //! Runs an audit on several threads.
 
 use crate::coordinator::Coordinator;
-use crate::plan::Plan;
-use crate::remedy::patch::Sources;
-use crate::runner::{AuditError, Job, Output, Runner};
+use crate::patch::Sources;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
 use vitrine_core::sim::World;
 use vitrine_experiment::layout::Layout;
 use vitrine_experiment::task::finish;
+use vitrine_failures::plan::Plan;
+use vitrine_failures::runner::{AuditError, Job, Output, Runner};
 use vitrine_report::audit::{Options, Progress, Report};
 
 /// The maximum number of threads. Each holds its own copy of the data.
@@ -62,7 +62,7 @@ fn work(
 ) -> Result<(), ParallelError> {
     let world = open().map_err(ParallelError::Open)?;
     let mut runner = Runner::new(&world, options.clone())?;
-    runner.sources = sources.cloned();
+    runner.files = sources.cloned().map(|it| it as _);
     let mut message = Message::Opened(Plan::outline(&world, &Layout::of(&world), options));
     while messages.send(message).is_ok()
         && let Some(job) = jobs.lock().ok().and_then(|jobs| jobs.recv().ok())

@@ -3,7 +3,7 @@
 use crate::diagnostics::{
     DESIGN_LIMIT, HIDDEN_COMMAND, NOT_MEASURED, STALE_ACCEPTANCE, of_finding, order, withdraw,
 };
-use crate::grid::{Evidence, Grid};
+use vitrine_failures::grid::{Evidence, Grid};
 use vitrine_report::audit::{Diagnostic, OLD_MODEL, Report, Severity};
 
 /// Returns the diagnostics of a report that has its verdict. `has_unmeasured` is true if some runs are missing.

@@ -1,9 +1,9 @@
 //! Threads, stopping, limits and the forms of a report.
 
 use super::*;
-use vitrine_audit::compare::regressions;
 use vitrine_audit::{NODES_MAX, audit_in_parallel};
 use vitrine_core::sim::Setup;
+use vitrine_failures::compare::regressions;
 use vitrine_report::Verdict;
 use vitrine_report::audit::FailureEffect;
 

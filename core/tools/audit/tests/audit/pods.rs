@@ -1,8 +1,8 @@
 //! Audits of manifests.
 
 use super::{audit, cell, finding, flaws, quick, replay_scenarios, world};
-use vitrine_audit::retest;
 use vitrine_core::sim::World;
+use vitrine_failures::retest;
 use vitrine_report::Verdict;
 use vitrine_report::audit::{Failure, FailureEffect, Options, Report};
 

@@ -8,7 +8,6 @@
 //! and also `jobs` if some clients are cut off together with a master.
 
 use crate::SECOND_US;
-use vitrine_audit::client_of;
 use vitrine_core::sim::language::{
     Command, Condition, Expect, Scenario, TimeCommand, TimedCommand, When, Whom,
 };
@@ -17,6 +16,7 @@ use vitrine_core::sim::workload::{Distribution, Pace};
 use vitrine_core::sim::{Scope, Shape, Target, Workload, World};
 use vitrine_experiment::layout::{Shard, shards};
 use vitrine_experiment::task::yield_now;
+use vitrine_failures::client_of;
 use vitrine_report::NodeId;
 use vitrine_report::audit::Failure;
 

@@ -10,9 +10,9 @@ use super::{pods, restart};
 use crate::SECOND_US;
 use crate::moves::Operator;
 use crate::run::Run;
-use vitrine_audit::retest::Retest;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::language::Command;
+use vitrine_failures::retest::Retest;
 use vitrine_protocol::on_call::incident::{Step, commands};
 use vitrine_report::numbers::{count, names};
 
@@ -88,7 +88,7 @@ async fn play_retest(run: &mut Run) -> Result<Result<String, String>, String> {
 async fn audit(run: &Run) -> Result<Option<String>, String> {
     let rules = &run.incident.rules;
     let Some(failures) = &rules.audit else { return Ok(None) };
-    let retest = vitrine_audit::retest::flaws(&run.world, failures, &rules.audit_limits).await;
+    let retest = vitrine_failures::retest::flaws(&run.world, failures, &rules.audit_limits).await;
     let Retest { mut flaws, untested } = retest.map_err(|why| format!("The audit has no result: {why}."))?;
     flaws.retain(|flaw| flaw.id != UNSAVED);
     if let Some(flaw) = flaws.iter().find(|flaw| !rules.allowed.contains(&flaw.id)) {

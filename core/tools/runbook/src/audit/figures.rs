@@ -4,12 +4,12 @@
 //! module audits a few failures before and after the runbook, and compares the figures. A *cell* is the
 //! audit's result for one failure of one target, and a *slot* is a kind of target with a kind of failure.
 
-use vitrine_audit::compare::{Slot, is_longer, loses_more, slot};
-use vitrine_audit::retest::{PartialAudit, RetestError};
 use vitrine_collections::OrdSet;
 use vitrine_core::config;
 use vitrine_core::sim::World;
 use vitrine_experiment::layout::Layout;
+use vitrine_failures::compare::{Slot, is_longer, loses_more, slot};
+use vitrine_failures::retest::{PartialAudit, RetestError};
 use vitrine_report::audit::{Failure, Report, TargetKind};
 use vitrine_report::numbers::{thousands, time};
 

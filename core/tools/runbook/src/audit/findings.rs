@@ -9,9 +9,9 @@
 
 use super::worse::has_flaw;
 use crate::verdict::add_findings;
-use vitrine_audit::cause::Cause;
-use vitrine_audit::compare::Slot;
 use vitrine_collections::OrdSet;
+use vitrine_failures::cause::Cause;
+use vitrine_failures::compare::Slot;
 use vitrine_report::Level;
 use vitrine_report::audit::{self, FailureEffect, TargetKind};
 use vitrine_report::numbers::{count, names};

@@ -7,11 +7,11 @@
 //! promotes it", and a new shard repeats the flaws of the others. A flaw counts only where the same failure
 //! used to do less harm.
 
-use vitrine_audit::WITHOUT_FAILURE;
-use vitrine_audit::cause::Cause;
-use vitrine_audit::compare::{Slot, regressions, slot};
-use vitrine_audit::retest::PartialAudit;
 use vitrine_collections::OrdSet;
+use vitrine_failures::WITHOUT_FAILURE;
+use vitrine_failures::cause::Cause;
+use vitrine_failures::compare::{Slot, regressions, slot};
+use vitrine_failures::retest::PartialAudit;
 use vitrine_report::audit::{Cell, Finding, Report, Role};
 
 /// Missing safeguards that show only once a more basic one is in place.

@@ -7,7 +7,7 @@
 use super::place::Place;
 use super::project::Project;
 use super::spelling::Spelling;
-use crate::remedy::text::lines;
+use vitrine_failures::remedy::text::lines;
 use vitrine_report::NodeId;
 
 impl Project<'_> {

@@ -5,12 +5,12 @@
 
 use super::extends::{NewVolume, declare};
 use super::project::Project;
-use crate::remedy::compose::misplaced_mount;
-use crate::remedy::fields::list;
 use serde_json::{Value, json};
 use vitrine_core::sim::machine::MachineChange;
 use vitrine_core::sim::model::Op;
 use vitrine_experiment::scale::machine;
+use vitrine_failures::remedy::compose::misplaced_mount;
+use vitrine_failures::remedy::fields::list;
 use vitrine_kubernetes::manifest::fields::items;
 use vitrine_report::{NodeId, SECOND_US};
 

@@ -1,4 +1,4 @@
-//! Executes the coordinator's jobs on copies of one world.
+//! Executes an audit's jobs on copies of one world.
 //!
 //! Each thread has one `Runner`. It caches what its jobs share: the *baseline*, which is the settled
 //! simulation before any failure, and the same with the latest candidate fix. A *witness* is a run that
@@ -11,9 +11,10 @@ use crate::lab::{Lab, Step};
 use crate::limits::{NODES_MAX, PAIR_NODES_MAX, SEEDS_MAX};
 use crate::measurement::Measurement;
 use crate::plan::Plan;
-use crate::remedy::patch::Sources;
+use crate::remedy::apply::UserFiles;
 use crate::scenario::{Prologue, Witness};
 use crate::{attempts, containers, remedy};
+use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use vitrine_core::sim::World;
@@ -23,6 +24,10 @@ use vitrine_report::numbers::names;
 
 /// The approximate number of extra runs that try to reproduce a finding whose scenarios failed to replay.
 const RERUNS_MAX: u32 = 10;
+
+/// A boxed future. The body of an `async fn` is compiled again in each crate that awaits it, and these
+/// futures contain the whole audit.
+pub type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
 /// One of the candidate fixes for a cause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,7 +78,8 @@ type Fixed = Option<Step<Rc<(Baseline, Fix)>>>;
 
 /// A world, and the baselines that were made of it.
 pub struct Runner {
-    pub sources: Option<Arc<Sources>>,
+    /// The files that a fix should patch.
+    pub files: Option<Arc<dyn UserFiles>>,
     world: World,
     options: Options,
     prepared: Option<Step<Rc<Prepared>>>,
@@ -152,7 +158,7 @@ impl Runner {
         check_limits(nodes, &options)?;
         let mut world = world.unobserved();
         world.check(None);
-        Ok(Runner { sources: None, world, options, prepared: None, fixed: None, prologue: None })
+        Ok(Runner { files: None, world, options, prepared: None, fixed: None, prologue: None })
     }
 
     /// Returns the prepared world, which is computed on first use.
@@ -177,7 +183,7 @@ impl Runner {
             .nth(candidate.number)?;
         let fixed = async {
             let mut lab = prepared.settled.clone();
-            let fix = remedy::apply(&mut lab, remedy, self.sources.as_deref()).await?;
+            let fix = remedy::apply(&mut lab, remedy, self.files.as_deref()).await?;
             lab.end_throttles()?;
             settle(&mut lab).await?;
             Ok(Rc::new((Baseline::measure(lab).await?, fix)))
@@ -186,32 +192,41 @@ impl Runner {
     }
 
     /// Returns the plan for the world without any fix.
-    pub async fn plan(&mut self) -> Step<Plan> {
-        let prepared = self.prepared().await?;
-        let mut plan = Plan::of(&prepared.baseline, &self.options).await;
-        if !prepared.stopped.is_empty() {
-            plan.remarks.push(format!(
-                "Your workloads and code did not run during the audit: {}.",
-                names(&prepared.stopped)
-            ));
-        }
-        Ok(plan)
+    pub fn plan(&mut self) -> Boxed<'_, Step<Plan>> {
+        Box::pin(async move {
+            let prepared = self.prepared().await?;
+            let mut plan = Plan::of(&prepared.baseline, &self.options).await;
+            if !prepared.stopped.is_empty() {
+                plan.remarks.push(format!(
+                    "Your workloads and code did not run during the audit: {}.",
+                    names(&prepared.stopped)
+                ));
+            }
+            Ok(plan)
+        })
     }
 
     /// Runs one case with one seed. With `fix`, the run starts from that candidate's baseline.
-    pub async fn measure(&mut self, fix: Option<Candidate>, case: &Case, seed: u32) -> Step<Measurement> {
-        match fix {
-            None => attempts::run(&self.prepared().await?.baseline, case, seed, &self.options).await,
-            Some(fix) => {
-                attempts::run(
-                    &self.fixed(fix).await.ok_or("the fix is unknown")??.0,
-                    case,
-                    seed,
-                    &self.options,
-                )
-                .await
+    pub fn measure<'a>(
+        &'a mut self,
+        fix: Option<Candidate>,
+        case: &'a Case,
+        seed: u32,
+    ) -> Boxed<'a, Step<Measurement>> {
+        Box::pin(async move {
+            match fix {
+                None => attempts::run(&self.prepared().await?.baseline, case, seed, &self.options).await,
+                Some(fix) => {
+                    attempts::run(
+                        &self.fixed(fix).await.ok_or("the fix is unknown")??.0,
+                        case,
+                        seed,
+                        &self.options,
+                    )
+                    .await
+                }
             }
-        }
+        })
     }
 
     /// Returns a scenario that reproduces one of the witnesses. If none replays, it tries new runs.
@@ -258,20 +273,22 @@ impl Runner {
     }
 
     /// Executes a job.
-    pub async fn run(&mut self, job: Job) -> Output {
-        match job {
-            Job::Plan => Output::Plan(self.plan().await),
-            Job::PlanFix(candidate) => Output::PlanFix(match self.fixed(candidate).await {
-                Some(Ok(fixed)) => Some(Ok((Plan::of(&fixed.0, &self.options).await, fixed.1.clone()))),
-                Some(Err(why)) => Some(Err(why)),
-                None => None,
-            }),
-            Job::Run { fix, at, case, seed } => {
-                Output::Run { at, seed, run: self.measure(fix, &case, seed).await }
+    pub fn run(&mut self, job: Job) -> Boxed<'_, Output> {
+        Box::pin(async move {
+            match job {
+                Job::Plan => Output::Plan(self.plan().await),
+                Job::PlanFix(candidate) => Output::PlanFix(match self.fixed(candidate).await {
+                    Some(Ok(fixed)) => Some(Ok((Plan::of(&fixed.0, &self.options).await, fixed.1.clone()))),
+                    Some(Err(why)) => Some(Err(why)),
+                    None => None,
+                }),
+                Job::Run { fix, at, case, seed } => {
+                    Output::Run { at, seed, run: self.measure(fix, &case, seed).await }
+                }
+                Job::Scenario(cause, witnesses) => {
+                    Output::Scenario(cause, self.scenario(&witnesses).await.unwrap_or_default())
+                }
             }
-            Job::Scenario(cause, witnesses) => {
-                Output::Scenario(cause, self.scenario(&witnesses).await.unwrap_or_default())
-            }
-        }
+        })
     }
 }

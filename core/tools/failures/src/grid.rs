@@ -11,8 +11,8 @@ use crate::gaps::may_explain;
 use crate::lab::Step;
 use crate::measurement::{Harm, Measurement, Symptom};
 use crate::plan::Plan;
+use crate::purpose;
 use crate::scenario::Witness;
-use crate::{diagnostics, purpose};
 use std::cmp::Reverse;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::model::Gap;
@@ -311,7 +311,7 @@ impl Grid {
 
     /// Returns how a gap of the pods is reported.
     pub fn diagnostic(&self, gap: &Gap) -> Diagnostic {
-        diagnostics::of_gap(gap, &self.plan.accepted, self.plan.accepts_gaps)
+        crate::gaps::of_gap(gap, &self.plan.accepted, self.plan.accepts_gaps)
     }
 
     /// Returns whether a gap prevents a pass: it matters, and the user has not accepted it.

@@ -1,4 +1,4 @@
-//! Proposes changes for a cause. They are only candidates: the coordinator offers one after testing it.
+//! Proposes changes for a cause. They are only candidates: the audit offers one after testing it.
 //!
 //! For example, a master without a replica has two candidates: add a replica, or add Sentinels too.
 //! `candidates` lists them as `Remedy` values, which the `Advisor` builds, and `apply` makes one take effect
@@ -7,14 +7,13 @@
 mod advisor;
 pub mod apply;
 mod commands;
-mod compose;
-mod compose_change;
-mod default_user;
+pub mod compose;
+pub mod compose_change;
+pub mod default_user;
 pub mod edit;
-mod fields;
-mod manifest;
+pub mod fields;
+pub mod manifest;
 mod manifest_change;
-pub mod patch;
 mod scale;
 pub mod text;
 

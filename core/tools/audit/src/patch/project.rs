@@ -6,11 +6,11 @@
 
 use super::extends::{EXTENDS_MAX, NewVolume};
 use super::sources::{Origin, Sources, Texts};
-use crate::remedy::compose_change::Change;
-use crate::remedy::default_user;
-use crate::remedy::edit::Edit;
-use crate::remedy::text::{lines, yaml};
 use vitrine_core::sim::World;
+use vitrine_failures::remedy::compose_change::Change;
+use vitrine_failures::remedy::default_user;
+use vitrine_failures::remedy::edit::Edit;
+use vitrine_failures::remedy::text::{lines, yaml};
 use vitrine_kubernetes::manifest::Value;
 use vitrine_kubernetes::manifest::fields::items;
 use vitrine_report::NodeId;

@@ -20,14 +20,16 @@ mod variables;
 
 pub use sources::{Origin, Sources, Texts};
 
-use super::edit::Edit;
-use super::manifest;
-use super::text::{diff, yaml};
 use project::Project;
 use vitrine_core::sim::World;
+use vitrine_failures::remedy::apply::UserFiles;
+use vitrine_failures::remedy::edit::Edit;
+use vitrine_failures::remedy::manifest;
+use vitrine_failures::remedy::text::{diff, yaml};
 use vitrine_import::outgoing::Secrets;
 use vitrine_kubernetes::manifest::read_objects;
 use vitrine_report::audit::Diff;
+use vitrine_report::numbers::names;
 
 /// The files that a remedy changes, and the world that they start.
 pub struct Patched {
@@ -104,10 +106,42 @@ impl Sources {
             ineffective.into_iter().for_each(|at| places[at] += 1);
         }
     }
+}
 
-    /// Returns a patch of a world's files as a report shows it.
-    pub(in crate::remedy) fn diffs(&self, world: &World, patched: &Patched) -> Vec<Diff> {
+impl UserFiles for Sources {
+    fn patched(&self, world: &World, edits: &[Edit]) -> Option<(World, Vec<Diff>)> {
+        let patched = self.patch(world, edits)?;
         let secrets = Secrets::for_report(world);
-        patched.texts.iter().map(|(path, text)| diff::of(path, &self.texts[path], text, &secrets)).collect()
+        let diffs =
+            patched.texts.iter().map(|(path, text)| diff::of(path, &self.texts[path], text, &secrets));
+        Some((patched.world, diffs.collect()))
+    }
+
+    fn has_definitions(&self) -> bool {
+        !self.definitions.is_empty()
+    }
+
+    fn is_service(&self, node: &str) -> bool {
+        self.origin(node).is_some_and(|it| it.service.is_some())
+    }
+
+    fn describe(&self, nodes: &[String]) -> String {
+        let place = |node: &String| match self.origin(node)? {
+            origin @ Origin { service: Some(service), .. } => {
+                Some(format!("service {service} in {}", self.definitions_of(origin).first()?.0))
+            }
+            origin => origin.files.first().cloned(),
+        };
+        match nodes.iter().map(place).collect::<Option<Vec<String>>>() {
+            Some(mut places) => {
+                places.dedup();
+                names(&places)
+            }
+            None => format!("configuration of {}", names(nodes)),
+        }
+    }
+
+    fn fallback(&self) -> Option<&str> {
+        self.fallback.as_deref()
     }
 }

@@ -3,10 +3,10 @@
 //! (<https://docs.docker.com/reference/compose-file/services/#extends>).
 
 use super::sources::{Sources, Texts};
-use crate::remedy::fields::field;
-use crate::remedy::text::yaml;
 use serde_json::{Value, json};
 use vitrine_collections::OrdMap;
+use vitrine_failures::remedy::fields::field;
+use vitrine_failures::remedy::text::yaml;
 use vitrine_kubernetes::path::join;
 
 /// How many `extends` are followed.

@@ -5,10 +5,10 @@
 //! *definitions* are the parts of Compose files or manifests that declare it.
 
 use super::sources::{Origin, Sources};
-use crate::cause::Cause;
-use crate::memory::setting_text;
-use crate::remedy::text::yaml;
 use std::ops::Range;
+use vitrine_failures::cause::Cause;
+use vitrine_failures::memory::setting_text;
+use vitrine_failures::remedy::text::yaml;
 use vitrine_kubernetes::manifest::fields::{kind, name, quantity};
 use vitrine_kubernetes::manifest::read_objects;
 use vitrine_report::audit::{Finding, Location, Report};

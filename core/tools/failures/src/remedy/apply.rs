@@ -5,7 +5,6 @@
 //! `CONFIG SET` to the nodes. The caller then audits the result.
 
 use super::edit::{Edit, Remedy};
-use super::patch::Sources;
 use super::{compose, compose_change, default_user, manifest};
 use crate::directives::{BUFFER_LIMIT, conf_line, word};
 use crate::lab::{Lab, Step};
@@ -281,13 +280,27 @@ fn unmeasured_cost(edit: &Edit) -> Option<String> {
     })
 }
 
-/// Returns whether a node comes from a service in the user's Compose files.
-fn is_service(lab: &Lab, node: NodeId, sources: Option<&Sources>) -> bool {
-    sources.and_then(|it| it.origin(&lab.name(node))).is_some_and(|it| it.service.is_some())
+/// The files that a world was imported from. With them, a fix is a patch to those files.
+pub trait UserFiles {
+    /// Returns the world that the files start with these edits, and their diffs. `None` if the edits cannot be
+    /// written to them.
+    fn patched(&self, world: &World, edits: &[Edit]) -> Option<(World, Vec<Diff>)>;
+
+    /// Returns whether they include Compose files or manifests.
+    fn has_definitions(&self) -> bool;
+
+    /// Returns whether a node comes from a Compose service.
+    fn is_service(&self, node: &str) -> bool;
+
+    /// Names the place where the user has to change these nodes by hand.
+    fn describe(&self, nodes: &[String]) -> String;
+
+    /// Returns the file to name if none defines a node, such as saved output.
+    fn fallback(&self) -> Option<&str>;
 }
 
 /// Applies a remedy. Returns it as a fix without the gains and costs that its runs will measure.
-pub async fn apply(lab: &mut Lab, remedy: Remedy, sources: Option<&Sources>) -> Step<Fix> {
+pub async fn apply(lab: &mut Lab, remedy: Remedy, files: Option<&dyn UserFiles>) -> Step<Fix> {
     let mut title = remedy.title();
     let mut costs: Vec<String> = remedy.edits.iter().filter_map(unmeasured_cost).collect();
     costs.dedup();
@@ -296,11 +309,8 @@ pub async fn apply(lab: &mut Lab, remedy: Remedy, sources: Option<&Sources>) -> 
     }
 
     // Prefer a patch to the user's own files, which also yields the changed world.
-    if let Some(sources) = sources
-        && let Some(patched) = sources.patch(&lab.world, &remedy.edits)
-    {
-        let diffs = sources.diffs(&lab.world, &patched);
-        *lab = Lab::new(patched.world);
+    if let Some((world, diffs)) = files.and_then(|it| it.patched(&lab.world, &remedy.edits)) {
+        *lab = Lab::new(world);
         lab.finish_instant();
         return Ok(Fix { title, diffs, gains: Vec::new(), costs });
     }
@@ -313,14 +323,14 @@ pub async fn apply(lab: &mut Lab, remedy: Remedy, sources: Option<&Sources>) -> 
             Edit::Compose { change: compose_change::Change::Exec | compose_change::Change::MountPath, .. }
         )
     };
-    if sources.is_some_and(|it| !it.definitions.is_empty()) && remedy.edits.iter().any(needs_patch) {
+    if files.is_some_and(UserFiles::has_definitions) && remedy.edits.iter().any(needs_patch) {
         return Err("the files have no place for this change".into());
     }
 
     if lab.world.has_pods() {
         let mut diff = manifest::apply(lab, &remedy.edits)?;
-        if let Some(sources) = sources {
-            diff.file = format!("the objects from {}", sources.fallback.as_deref().unwrap_or("the input"));
+        if let Some(files) = files {
+            diff.file = format!("the objects from {}", files.fallback().unwrap_or("the input"));
             diff.patch.clear();
         }
         return Ok(Fix { title, diffs: vec![diff], gains: Vec::new(), costs });
@@ -332,13 +342,13 @@ pub async fn apply(lab: &mut Lab, remedy: Remedy, sources: Option<&Sources>) -> 
     for edit in remedy.edits {
         if let Edit::Compose { node, change } = edit {
             let diff = compose::apply(lab, node, change);
-            diffs.push(Diff { file: sources.map_or(diff.file, |it| it.describe(&[lab.name(node)])), ..diff });
+            diffs.push(Diff { file: files.map_or(diff.file, |it| it.describe(&[lab.name(node)])), ..diff });
             continue;
         }
 
         // The machine of a Compose service is described by that service's keys.
         let service = match edit {
-            Edit::Machine { node, .. } if is_service(lab, node, sources) => {
+            Edit::Machine { node, .. } if files.is_some_and(|it| it.is_service(&lab.name(node))) => {
                 Some((node, machine(&lab.world, node)))
             }
             _ => None,
@@ -368,8 +378,8 @@ pub async fn apply(lab: &mut Lab, remedy: Remedy, sources: Option<&Sources>) -> 
         let nodes: Vec<String> =
             changes.iter().filter(|it| it.1 == lines).filter_map(|it| Some(lab.name(it.0?))).collect();
         changes.retain(|file| file.1 != lines);
-        let file = match (first, sources) {
-            (Some(_), Some(sources)) => sources.describe(&nodes),
+        let file = match (first, files) {
+            (Some(_), Some(files)) => files.describe(&nodes),
             (Some(node), _) if lab.container(node).data_dir.is_some() => {
                 format!("Compose service of {}", names(&nodes))
             }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
-use vitrine_report::numbers::names;
 
 /// The texts of files, by their paths from the working directory.
 pub type Texts = OrdMap<String, String>;
@@ -47,22 +46,5 @@ impl Sources {
     /// Returns the text of a file, without a byte order mark and with LF as its line end.
     pub(crate) fn text(&self, path: &str) -> String {
         self.texts[path].trim_start_matches('\u{feff}').replace("\r\n", "\n")
-    }
-
-    /// Names the place where the user has to change these nodes by hand.
-    pub(crate) fn describe(&self, nodes: &[String]) -> String {
-        let place = |node: &String| match self.origin(node)? {
-            origin @ Origin { service: Some(service), .. } => {
-                Some(format!("service {service} in {}", self.definitions_of(origin).first()?.0))
-            }
-            origin => origin.files.first().cloned(),
-        };
-        match nodes.iter().map(place).collect::<Option<Vec<String>>>() {
-            Some(mut places) => {
-                places.dedup();
-                names(&places)
-            }
-            None => format!("configuration of {}", names(nodes)),
-        }
     }
 }

@@ -4,7 +4,7 @@
 //! itself only if the files already do, and otherwise their reference to it, such as `$PASSWORD`.
 
 use super::project::Project;
-use crate::directives::{conf_line, word};
+use vitrine_failures::directives::{conf_line, word};
 
 /// A value in the two forms that the files need.
 pub struct Spelling {

@@ -4,14 +4,14 @@
 //! its node, since a command-line option may override the edited line, for example. `keeps_the_rest` checks
 //! that no other directive was lost.
 
-use crate::containers::is_persistent;
-use crate::directives::conf_line;
-use crate::remedy::compose_change::Change;
-use crate::remedy::edit::Edit;
-use crate::remedy::text::lines::canonical;
 use vitrine_core::config::text::split_args;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Mount;
+use vitrine_failures::containers::is_persistent;
+use vitrine_failures::directives::conf_line;
+use vitrine_failures::remedy::compose_change::Change;
+use vitrine_failures::remedy::edit::Edit;
+use vitrine_failures::remedy::text::lines::canonical;
 use vitrine_report::NodeId;
 
 type Words = Vec<String>;

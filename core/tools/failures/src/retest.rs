@@ -1,5 +1,5 @@
-//! Runs parts of the audit for other tools, such as the check of whether a runbook has made a setup more
-//! fragile.
+//! Tries selected failures on a world. The runbook check and on call use this to find out whether a change has
+//! made a setup more fragile.
 //!
 //! A *case* is one failure of one target, and is identified by its index in the plan.
 
@@ -7,8 +7,7 @@ use crate::cause::Cause;
 use crate::compare::Slot;
 use crate::grid::Grid;
 use crate::plan::Plan;
-use crate::runner::{AuditError, Runner};
-use std::pin::Pin;
+use crate::runner::{AuditError, Boxed, Runner};
 use vitrine_core::sim::World;
 use vitrine_experiment::layout::Layout;
 use vitrine_report::audit::{Failure, Finding, Options, Purpose, Report};
@@ -66,10 +65,6 @@ pub enum RetestError {
         failure: Failure,
     },
 }
-
-/// A boxed future. The body of an `async fn` is compiled again in each crate that awaits it, and these
-/// futures contain the whole audit.
-type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
 /// An audit that runs only the failures it is asked for, and makes no scenarios or fixes.
 pub struct PartialAudit {

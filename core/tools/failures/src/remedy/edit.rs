@@ -1,7 +1,7 @@
 //! A remedy, which is a candidate fix, and the edits that it consists of.
 //!
-//! These are plain data. The `Advisor` builds them, `apply` makes them in a simulation, and `patch` writes
-//! them to the user's files.
+//! These are plain data. The `Advisor` builds them, `apply` makes them in a simulation, and the audit's
+//! `patch` writes them to the user's files.
 
 use super::{compose_change, manifest_change};
 use vitrine_core::sim::machine::MachineChange;
@@ -42,7 +42,7 @@ pub enum Edit {
 pub struct Remedy {
     /// The steps, as clauses of an instruction.
     pub(crate) steps: Vec<&'static str>,
-    pub(crate) edits: Vec<Edit>,
+    pub edits: Vec<Edit>,
 }
 
 impl Remedy {

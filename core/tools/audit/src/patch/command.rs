@@ -2,8 +2,8 @@
 
 use super::project::Project;
 use super::spelling::Spelling;
-use crate::remedy::text::lines::{self, canonical, is_server};
 use serde_json::Value;
+use vitrine_failures::remedy::text::lines::{self, canonical, is_server};
 use vitrine_kubernetes::manifest::fields::text;
 use vitrine_report::NodeId;
 
