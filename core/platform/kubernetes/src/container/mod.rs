@@ -14,7 +14,7 @@ mod model_4;
 mod network;
 mod process;
 mod programs;
-pub mod redis_cli;
+mod redis_cli;
 mod scripts;
 mod server;
 #[cfg(test)]
@@ -22,7 +22,7 @@ mod tests;
 
 pub use files::FOLDER_MARK;
 pub use job::Job;
-pub use server::{is_server_program, lines_of_arguments};
+pub use server::is_server_program;
 
 use crate::path::is_within;
 use std::fmt;

@@ -10,39 +10,16 @@ use super::{Effect, Fatal, Request, Server, TlsPort};
 use crate::classes::DOES_NOT_START;
 use crate::image::{Family, Launcher};
 use crate::path::{file_name, join, parent};
-use vitrine_node::resp::quoting::{quote, split_args};
 use vitrine_shell::errno::{NOT_FOUND, READ_ONLY};
+use vitrine_shell::programs::redis::{ConfFiles, ConfLine, ConfLoader, Query, ServerCall};
 use vitrine_shell::{Halt, Host, Run, within_limit};
 
-const INCLUDES_MAX: u32 = 8;
+/// The work of reading a part of the configuration, besides its length.
+const READ_COST: usize = 1024;
 
 /// Returns true if a path names a server or a Sentinel.
 pub fn is_server_program(path: &str) -> bool {
     is_among(SERVERS, file_name(path))
-}
-
-/// Converts arguments such as `--port 7000` into lines, as `main` in server.c does.
-pub fn lines_of_arguments(args: &[String]) -> String {
-    let mut lines = String::new();
-    let mut needs_value = false;
-    for (at, arg) in args.iter().enumerate() {
-        let is_last_value = args.get(at + 1).is_none_or(|next| next.starts_with("--"));
-        match arg.strip_prefix("--").filter(|_| !needs_value) {
-            Some("sentinel") if is_last_value => {}
-            Some("save") if is_last_value => lines += "\nsave \"\"",
-            Some(name) => {
-                lines.extend(["\n", name]);
-                needs_value = !name.contains(' ');
-            }
-            None => {
-                let is_plain =
-                    !arg.is_empty() && arg.chars().all(|c| c.is_ascii_graphic() && !"\"'\\".contains(c));
-                lines.extend([" ", &if is_plain { arg.clone() } else { quote(arg.as_bytes()) }]);
-                needs_value = false;
-            }
-        }
-    }
-    lines
 }
 
 /// A configuration while it is assembled.
@@ -52,12 +29,52 @@ struct Conf {
     is_daemon: bool,
     has_no_port: bool,
     tls_port: Option<String>,
-    /// The server changes its working directory as it reads each `dir`.
+    /// The working directory after the last line.
     dir: String,
     has_absolute_dir: bool,
     acl_path: Option<String>,
     log_path: Option<String>,
     socket_path: Option<String>,
+}
+
+/// A container's files, and the configuration that is assembled from them.
+struct Loading<'a> {
+    process: &'a mut Process,
+    conf: &'a mut Conf,
+}
+
+impl ConfFiles for Loading<'_> {
+    fn locate(&self, dir: &str, path: &str) -> String {
+        // Old models ignore `dir` here.
+        if self.process.follows_gnu() { join(dir, path) } else { path.to_owned() }
+    }
+
+    fn matching(&mut self, pattern: &str) -> Run<Vec<String>> {
+        self.process.matching(pattern)
+    }
+
+    fn read(&mut self, path: &str) -> Run<Option<String>> {
+        let process = &mut *self.process;
+        let text = process.read(path)?;
+        match &text {
+            Some(text) => process.spend(text.len() + READ_COST)?,
+            // The server opens a folder and reads nothing from it.
+            None if process.is_folder(&process.absolute(path)) => {}
+            None => {
+                // A stray word may be a password.
+                let shown = if path.ends_with(".conf") || !process.is_docker() { path } else { "…" };
+                process
+                    .refuse_start(&format!("Fatal error, can't open config file '{shown}': {NOT_FOUND}"))?;
+            }
+        }
+        Ok(text.as_deref().map(str::to_owned))
+    }
+
+    fn add_line(&mut self, dir: &str, line: &ConfLine<'_>) -> Run<()> {
+        self.process.check_paths(dir, line, self.conf)?;
+        self.process.copy_line(line, self.conf);
+        within_limit(self.conf.text.len())
+    }
 }
 
 impl Process {
@@ -75,7 +92,8 @@ impl Process {
 
     /// Runs a server and returns its exit status. With `daemonize yes`, it returns once the server is forked.
     pub async fn serve(&mut self, name: &str, args: &[String]) -> Run {
-        if args.first().is_some_and(|first| first == "-v" || first == "--version") {
+        let call = ServerCall::of(name, args);
+        if call.query == Some(Query::Version) {
             let product = if self.image().is_valkey() { "Valkey" } else { "Redis" };
             let line = format!(
                 "{product} server v={} sha=00000000:0 malloc=jemalloc-5.3.0 bits=64 build=0\n",
@@ -92,7 +110,7 @@ impl Process {
             return self.skip("A server below `timeout` is not simulated.");
         }
 
-        let (server, is_daemon) = match self.configure(name, args) {
+        let (server, is_daemon) = match self.configure(&call) {
             Err(Halt::Exit(status)) => return Ok(status),
             other => other?,
         };
@@ -121,26 +139,27 @@ impl Process {
     }
 
     /// Returns the server, and whether it is a daemon.
-    fn configure(&mut self, name: &str, mut args: &[String]) -> Run<(Server, bool)> {
-        let is_sentinel = name.ends_with("sentinel") || args.iter().any(|arg| arg == "--sentinel");
-        let conf_path = args.first().filter(|first| !first.starts_with('-')).map(|path| self.absolute(path));
-        args = &args[usize::from(conf_path.is_some())..];
-        let mut conf = Conf { dir: self.scope.folder.clone(), ..Conf::default() };
+    fn configure(&mut self, call: &ServerCall<'_>) -> Run<(Server, bool)> {
+        let is_sentinel = call.is_sentinel;
+        let conf_path = call.file.map(|path| self.absolute(path));
+        let mut conf = Conf::default();
         // The official images are built with this default.
         if matches!(self.image().family(), Family::Official | Family::Custom) && !is_sentinel {
             conf.text += "protected-mode no\n";
         }
 
+        let mut loader = ConfLoader::new(&self.scope.folder);
+        let files = &mut Loading { process: self, conf: &mut conf };
         if let Some(path) = &conf_path {
-            self.include(path, &mut conf, 0)?;
+            loader.add_file(files, path)?;
         }
-        if let Some(rest) = args.strip_prefix(&["-".to_owned()]).or(args.strip_suffix(&["-".to_owned()])) {
-            args = rest;
-            let input = self.take_input().unwrap_or_default();
-            self.add_lines(&input, &mut conf, 0)?;
+        let input = call.reads_input.then(|| files.process.take_input().unwrap_or_default());
+        let arguments = call.lines();
+        for text in input.iter().chain([&arguments]) {
+            files.process.spend(text.len() + READ_COST)?;
+            loader.add_text(files, text)?;
         }
-        let arguments = lines_of_arguments(args).trim_start_matches('\n').to_owned();
-        self.add_lines(&arguments, &mut conf, 0)?;
+        conf.dir = loader.dir;
         self.check_files(&conf)?;
 
         // Before 6.2 there was no such option, and Sentinel always resolved names.
@@ -229,28 +248,6 @@ impl Process {
         }
     }
 
-    fn include(&mut self, path: &str, conf: &mut Conf, depth: u32) -> Run<()> {
-        if depth > INCLUDES_MAX {
-            return Err(format!("`include` can be nested {INCLUDES_MAX} levels deep here.").into());
-        }
-        let paths = if path.contains(['*', '?', '[']) { self.matching(path)? } else { vec![path.to_owned()] };
-        for path in paths {
-            match self.read(&path)? {
-                Some(text) => self.add_lines(&text, conf, depth + 1)?,
-                // The server opens a folder and reads nothing from it.
-                None if self.is_folder(&self.absolute(&path)) => {}
-                None => {
-                    // A stray word may be a password.
-                    let shown = if path.ends_with(".conf") || !self.is_docker() { &path } else { "…" };
-                    self.refuse_start(&format!(
-                        "Fatal error, can't open config file '{shown}': {NOT_FOUND}"
-                    ))?;
-                }
-            }
-        }
-        Ok(())
-    }
-
     /// Of the known images, only those of Redis 8 have modules.
     fn lacks_module(&self, path: &str) -> bool {
         let image = self.image();
@@ -263,78 +260,69 @@ impl Process {
         }
     }
 
-    /// Appends configuration lines to `conf`. `depth` is the nesting of `include`.
-    fn add_lines(&mut self, text: &str, conf: &mut Conf, depth: u32) -> Run<()> {
-        self.spend(text.len() + 1024)?;
-        for line in text.lines() {
-            let words = if line.trim_start().starts_with('#') { None } else { split_args(line.as_bytes()) };
-            let word = |at: usize| {
-                String::from_utf8_lossy(words.as_ref().and_then(|it| it.get(at)).map_or(&[], |it| it))
-            };
-            let name = word(0).to_lowercase();
-            let value = word(1);
-
-            // First track and check the paths that the line names.
-            match name.as_str() {
-                "dir" => {
-                    conf.dir = join(&conf.dir, &value);
-                    conf.has_absolute_dir |= value.starts_with('/');
-                    self.require_folder(&conf.dir);
-                }
-                "sentinel" if is_among("notification-script client-reconfig-script", &value) => {
-                    self.require_file(&join(&conf.dir, &word(3)))?;
-                }
-                // Users do not provide their keys, so only a path outside of all mounts is known to be wrong.
-                "tls-cert-file" | "tls-key-file" | "tls-ca-cert-file"
-                    if self.is_docker()
-                        && self.mount_of(&join(&conf.dir, &value)).is_none()
-                        && self.file(&join(&conf.dir, &value)).is_none() =>
-                {
-                    let text = format!("The container lacks the file in `{name}`. Mount it.");
-                    // Another image may bring its own files.
-                    if self.image().is_published() {
-                        self.classified_gap(&DOES_NOT_START, &text)
-                    } else {
-                        self.gap(&text)
-                    }
-                }
-                "logfile" => conf.log_path = Some(value.to_string()).filter(|path| !path.is_empty()),
-                "aclfile" => conf.acl_path = Some(value.to_string()).filter(|path| !path.is_empty()),
-                "unixsocket" => conf.socket_path = Some(value.to_string()).filter(|path| !path.is_empty()),
-                _ => {}
+    /// Tracks and checks the paths that a line names. `dir` is the working directory.
+    fn check_paths(&mut self, dir: &str, line: &ConfLine<'_>, conf: &mut Conf) -> Run<()> {
+        let name = &line.name;
+        let value = line.argument(1);
+        match name.as_str() {
+            "dir" => {
+                conf.has_absolute_dir |= value.starts_with('/');
+                self.require_folder(dir);
             }
+            "sentinel" if is_among("notification-script client-reconfig-script", &value) => {
+                self.require_file(&join(dir, &line.argument(3)))?;
+            }
+            // Users do not provide their keys, so only a path outside of all mounts is known to be wrong.
+            "tls-cert-file" | "tls-key-file" | "tls-ca-cert-file"
+                if self.is_docker()
+                    && self.mount_of(&join(dir, &value)).is_none()
+                    && self.file(&join(dir, &value)).is_none() =>
+            {
+                let text = format!("The container lacks the file in `{name}`. Mount it.");
+                // Another image may bring its own files.
+                if self.image().is_published() {
+                    self.classified_gap(&DOES_NOT_START, &text)
+                } else {
+                    self.gap(&text)
+                }
+            }
+            "logfile" => conf.log_path = Some(value.to_string()).filter(|path| !path.is_empty()),
+            "aclfile" => conf.acl_path = Some(value.to_string()).filter(|path| !path.is_empty()),
+            "unixsocket" => conf.socket_path = Some(value.to_string()).filter(|path| !path.is_empty()),
+            _ => {}
+        }
+        Ok(())
+    }
 
-            // Then copy the line, unless it is handled here instead of by the simulated server.
-            match name.as_str() {
-                "include" if self.is_docker() => self.include(&join(&conf.dir, &value), conf, depth)?,
-                "include" => self.include(&value, conf, depth)?,
-                "loadmodule" if self.lacks_module(&value) => {
-                    let text =
-                        "A server loads a module that its image does not have, so a real one would exit.";
-                    // A mount may have files that were not provided.
-                    if self.mount_of(&self.absolute(&value)).is_none() && self.image().is_published() {
-                        self.classified_gap(&DOES_NOT_START, text)
-                    } else {
-                        self.gap(text)
-                    }
+    /// Appends a line to `conf`, unless it is handled here instead of by the simulated server.
+    fn copy_line(&mut self, line: &ConfLine<'_>, conf: &mut Conf) {
+        let name = &line.name;
+        let value = line.argument(1);
+        match name.as_str() {
+            "loadmodule" if self.lacks_module(&value) => {
+                let text = "A server loads a module that its image does not have, so a real one would exit.";
+                // A mount may have files that were not provided.
+                if self.mount_of(&self.absolute(&value)).is_none() && self.image().is_published() {
+                    self.classified_gap(&DOES_NOT_START, text)
+                } else {
+                    self.gap(text)
                 }
-                "loadmodule" => self.assume("Modules are not simulated. The server starts without them."),
-                "daemonize" if !self.is_docker() || is_among("yes no", &value.to_lowercase()) => {
-                    conf.is_daemon = value.eq_ignore_ascii_case("yes")
-                }
-                // The importer checks these against the other servers.
-                _ if name.starts_with("tls-") && self.is_docker() => conf.text.extend([line, "\n"]),
-                "tls-port" => conf.tls_port = (value != "0").then(|| value.into_owned()),
-                "tls-replication" | "tls-cluster" if value.eq_ignore_ascii_case("yes") => {
-                    self.gap("TLS is not simulated. The server runs without it.");
-                }
-                _ if name.starts_with("tls-") => {}
-                _ => {
-                    conf.has_no_port = if name == "port" { value == "0" } else { conf.has_no_port };
-                    conf.text.extend([line, "\n"]);
-                }
+            }
+            "loadmodule" => self.assume("Modules are not simulated. The server starts without them."),
+            "daemonize" if !self.is_docker() || is_among("yes no", &value.to_lowercase()) => {
+                conf.is_daemon = value.eq_ignore_ascii_case("yes")
+            }
+            // The importer checks these against the other servers.
+            _ if name.starts_with("tls-") && self.is_docker() => conf.text.extend([line.text, "\n"]),
+            "tls-port" => conf.tls_port = (value != "0").then(|| value.into_owned()),
+            "tls-replication" | "tls-cluster" if value.eq_ignore_ascii_case("yes") => {
+                self.gap("TLS is not simulated. The server runs without it.");
+            }
+            _ if name.starts_with("tls-") => {}
+            _ => {
+                conf.has_no_port = if name == "port" { value == "0" } else { conf.has_no_port };
+                conf.text.extend([line.text, "\n"]);
             }
         }
-        within_limit(conf.text.len())
     }
 }

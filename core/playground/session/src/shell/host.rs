@@ -139,7 +139,7 @@ impl Host for Shell {
         }
 
         match name {
-            "redis-cli" | "valkey-cli" => boxed(|| self.redis_cli(args)).await,
+            "redis-cli" | "valkey-cli" => boxed(|| self.redis_cli(name, args)).await,
             "redis-server" | "valkey-server" | "redis-sentinel" => {
                 boxed(|| self.redis_server(name, args)).await
             }

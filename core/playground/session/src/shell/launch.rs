@@ -22,7 +22,8 @@ use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::stored;
 use vitrine_core::version::Version;
 use vitrine_import::path::join;
-use vitrine_shell::{Flow, Run};
+use vitrine_shell::programs::redis::{ConfFiles, ConfLine, ConfLoader, Query, ServerCall};
+use vitrine_shell::{Flow, Host, Run, matches_glob, within_limit};
 
 // The comments that mark the parts of a launch in the stored configuration.
 const CONTAINER: &str = "# In the container ";
@@ -31,6 +32,7 @@ const FILE: &str = "# From the file ";
 const OPTIONS: &str = "# From the command line";
 const ADDED: &str = "# Added by the terminal\n";
 
+const INCLUDED_FILES_MAX: usize = 100;
 const BUS_PORT_OFFSET: u32 = 10_000;
 /// How long a start or a signal gets to take effect before the next command, in microseconds.
 pub const SETTLE_US: u64 = 200_000;
@@ -154,50 +156,88 @@ impl Launch {
     }
 }
 
-/// Converts `--port 6380 --save "60 1"` to directives.
-fn directives_of(options: &[String]) -> String {
-    let mut text = String::new();
-    let mut takes_several = false;
-    for (at, word) in options.iter().enumerate() {
-        match word.strip_prefix("--") {
-            // Without arguments, this selects the program.
-            Some("sentinel") if options.get(at + 1).is_none_or(|next| next.starts_with("--")) => {}
-            Some(name) => {
-                takes_several = matches!(name, "save" | "replicaof" | "slaveof" | "bind");
-                text += &format!("\n{name}");
+/// Returns the options as lines. `--replicaof "HOST PORT"` loses its quotes, so that its address can be adapted.
+fn option_lines(mut call: ServerCall<'_>) -> Run<String> {
+    for option in &mut call.options {
+        match (option.name, &option.values[..]) {
+            ("", [word, ..]) => {
+                return Err(
+                    format!("redis-server has no option `{word}`. Write options as in --port 6380").into()
+                );
             }
-            None if takes_several && !word.is_empty() => text += &format!(" {word}"),
-            None => text += &format!(" {}", quoted(word)),
+            ("save" | "replicaof" | "slaveof" | "bind", &[value]) if value.contains(' ') => {
+                option.values = value.split_whitespace().collect();
+            }
+            _ => {}
         }
     }
-    text.trim_start().to_owned()
+    Ok(call.lines())
+}
+
+/// The shell's files as a launch sees them, and the lines that were read from them.
+struct LaunchFiles<'a> {
+    shell: &'a Shell,
+    launch: &'a Launch,
+    text: String,
+    reads: usize,
+}
+
+impl ConfFiles for LaunchFiles<'_> {
+    fn locate(&self, dir: &str, path: &str) -> String {
+        match self.launch.container {
+            None if dir == self.launch.folder => self.shell.find(path),
+            _ => self.launch.host_path(&join(dir, path)),
+        }
+    }
+
+    fn matching(&mut self, pattern: &str) -> Run<Vec<String>> {
+        let matches = |path: &&String| {
+            path.split('/').count() == pattern.split('/').count() && matches_glob(pattern, path)
+        };
+        Ok(self.shell.files().keys().filter(matches).cloned().collect())
+    }
+
+    fn read(&mut self, path: &str) -> Run<Option<String>> {
+        self.reads += 1;
+        if self.reads > INCLUDED_FILES_MAX {
+            return Err(
+                format!("A server can include {INCLUDED_FILES_MAX} files here. Merge some of them.").into()
+            );
+        }
+        Ok(Some(String::from_utf8_lossy(&self.shell.read(path)?).into_owned()))
+    }
+
+    fn add_line(&mut self, _: &str, line: &ConfLine<'_>) -> Run<()> {
+        self.text.extend([line.text, "\n"]);
+        within_limit(self.text.len())
+    }
 }
 
 impl Shell {
     pub(super) async fn redis_server(&mut self, program: &str, args: &[String]) -> Run {
-        match args.first().map(String::as_str) {
-            Some("-v" | "--version") => return self.print_version(),
-            Some("-h" | "--help") => {
-                return self.print("Usage: redis-server [FILE] [--DIRECTIVE VALUE ...]\n");
-            }
-            _ => self.refuse_pods()?,
+        let call = ServerCall::of(program, args);
+        match call.query {
+            Some(Query::Version) => return self.print_version(),
+            Some(Query::Help) => return self.print("Usage: redis-server [FILE] [--DIRECTIVE VALUE ...]\n"),
+            None => self.refuse_pods()?,
         }
 
-        let result = self.launch(program, args).await;
+        let result = self.launch(program, call, !args.is_empty()).await;
         self.workspace.borrow_mut().starts.has_failed = result.is_err();
         result
     }
 
     /// Chooses the node for a command line, configures it, and starts it.
-    async fn launch(&mut self, program: &str, args: &[String]) -> Run {
-        let path = args.first().filter(|first| !first.starts_with("--")).map(|file| self.find(file));
+    async fn launch(&mut self, program: &str, call: ServerCall<'_>, has_arguments: bool) -> Run {
+        let input = call.reads_input.then(|| self.take_input()).flatten();
         let mut launch = Launch {
-            is_sentinel: program == "redis-sentinel" || args.iter().any(|arg| arg == "--sentinel"),
+            is_sentinel: call.is_sentinel,
             container: self.scope.place.as_deref().cloned(),
             folder: self.scope.folder.clone(),
-            options: directives_of(&args[usize::from(path.is_some())..]),
-            path,
+            path: call.file.map(|file| self.find(file)),
             text: String::new(),
+            options: input.map_or_else(String::new, |input| input.trim_end().to_owned() + "\n")
+                + &option_lines(call)?,
         };
         self.require_conf(&launch)?;
         self.read_conf(&mut launch)?;
@@ -208,9 +248,9 @@ impl Shell {
         let port = launch.port()?;
 
         // A node of the setup starts again from its own file, or after SHUTDOWN without any.
-        let setup_server = match args {
-            [] => self.default_server().filter(|server| !server.is_up()),
-            _ => self
+        let setup_server = match has_arguments {
+            false => self.default_server().filter(|server| !server.is_up()),
+            true => self
                 .servers()
                 .into_iter()
                 .find(|server| server.conf_path() == launch.path && server.entry.port == port),
@@ -329,17 +369,15 @@ impl Shell {
 
     /// Reads a launch's file with those that it includes, because the node cannot see drafts.
     fn read_conf(&self, launch: &mut Launch) -> Run<()> {
-        let read = |path: &str| self.read(path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+        let mut loader = ConfLoader::new(&launch.folder);
+        let mut files = LaunchFiles { shell: self, launch, text: String::new(), reads: 0 };
         if let Some(path) = &launch.path {
-            let locate = |path: &str| {
-                if launch.container.is_some() { launch.host_path(path) } else { self.find(path) }
-            };
-            let mut text = String::new();
-            for line in read(path)?.lines() {
-                let included = argument(line, "include").map(|path| read(&locate(&path))).transpose()?;
-                text += included.as_deref().unwrap_or(line);
-                text.push('\n');
-            }
+            loader.add_file(&mut files, path)?;
+        }
+        let text = std::mem::take(&mut files.text);
+        loader.add_text(&mut files, &launch.options)?;
+        launch.options = files.text;
+        if launch.path.is_some() {
             launch.text = text;
         }
 

@@ -23,6 +23,7 @@ mod host;
 mod launch;
 mod processes;
 mod prompts;
+mod redis_cli;
 mod servers;
 
 pub use editor::Format;

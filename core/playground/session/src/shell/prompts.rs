@@ -7,14 +7,14 @@
 //! `origin.attached` the tab whose connection it uses, and `origin.peer` the node at the other end. A server
 //! has a `launch` if the user started it; the others belong to the *setup*.
 
-use super::client::{ReplyFormat, Route, prompt_for};
+use super::client::Route;
 use super::servers::{DEFAULT_PORT, LOOPBACK, Server, is_loopback};
 use super::{Client, Effect, Shell, file_name};
 use vitrine_core::sim::language::expand;
-use vitrine_kubernetes::container::redis_cli::Invocation;
 use vitrine_protocol::TermEntry;
 use vitrine_report::NodeId;
 use vitrine_shell::Run;
+use vitrine_shell::programs::redis::Invocation;
 
 /// What a tab's Redis commands go to.
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -27,8 +27,14 @@ pub enum Connection {
     Failed,
 }
 
-pub fn prompt_of(host: &str, port: u16) -> String {
+fn prompt_of(host: &str, port: u16) -> String {
     format!("{}:{port}", if is_loopback(host) { LOOPBACK } else { host })
+}
+
+/// Returns the prompt that an interactive redis-cli with these options shows.
+pub fn prompt_for(options: &Invocation) -> String {
+    let port = options.port.as_deref().and_then(|port| port.parse().ok()).unwrap_or(DEFAULT_PORT);
+    prompt_of(options.host.as_deref().unwrap_or(LOOPBACK), port)
 }
 
 impl Shell {
@@ -43,7 +49,7 @@ impl Shell {
     }
 
     pub(super) fn fail_connection(&self, options: &Invocation) {
-        if options.command.is_empty() && self.input.is_none() && !options.is_scan {
+        if options.reads_commands() && self.input.is_none() {
             self.workspace.borrow_mut().prompts.insert(prompt_for(options), None);
             self.emit(Effect::Disconnect);
         }
@@ -161,7 +167,7 @@ impl Shell {
         let prompt = format!("{}:{}>", server.entry.ip, server.entry.port);
         self.emit(Effect::Print(TermEntry::typed(&prompt, command.clone())));
         let replies = self.call_with_login(Client::Current, &command, &login).await;
-        self.print_replies(&replies, ReplyFormat::Prompt)
+        self.print_replies(&replies)
     }
 
     /// Adapts a command to the server that receives it.

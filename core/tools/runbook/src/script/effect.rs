@@ -15,8 +15,8 @@ use crate::words::file_name;
 use vitrine_collections::OrdMap;
 use vitrine_core::command_table::{self, Resolved, flags};
 use vitrine_import::word_list::is_in;
-use vitrine_kubernetes::container::redis_cli::{Invocation, Refusal};
 use vitrine_shell::options::Options;
+use vitrine_shell::programs::redis::{Invocation, Refusal};
 use vitrine_shell::syntax::{Command, Kind, Redirect};
 
 /// The maximum nesting depth to which scripts inside `ssh` or `sh -c` are analysed.

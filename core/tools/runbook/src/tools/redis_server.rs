@@ -6,17 +6,19 @@ use super::processes::machines::Until;
 use crate::shell::Shell;
 use crate::words::clipped;
 use vitrine_shell::Run;
-use vitrine_shell::options::Options;
+use vitrine_shell::programs::redis::{Directive, Query, ServerCall};
 
 impl Shell {
     /// Runs `redis-server FILE`, which starts a node with its existing redis.conf.
     pub(in crate::tools) async fn start_server(&mut self, name: &str, args: &[String]) -> Run {
-        let options = Options::of(args, "port daemonize");
-        if options.has("v version") {
+        let call = ServerCall::of(name, args);
+        if call.query == Some(Query::Version) {
             let release = self.called_release();
             return self.print(&format!("{} server v={}\n", release.product(), release.number()));
         }
-        if options.only(name, "port daemonize sentinel").is_err() {
+        let is_allowed =
+            |option: &Directive<'_>| matches!((option.name, &option.values[..]), ("port" | "daemonize", [_]));
+        if call.reads_input || !call.options.iter().all(is_allowed) {
             return Err("A node starts with its redis.conf here, and accepts no other settings. Put them into the file.".into());
         }
 
@@ -37,12 +39,13 @@ impl Shell {
         // A simulated node always starts with its own file, which a real server would not find by itself.
         let is_other_port =
             |port: &str| nodes.iter().all(|&node| self.config_of(node).port.to_string() != port);
-        if options.rest.is_empty() || options.value("port").is_some_and(is_other_port) {
+        let port = call.options.iter().rfind(|option| option.name == "port").map(|option| option.values[0]);
+        if call.file.is_none() || port.is_some_and(is_other_port) {
             let why = "A start without the node's configuration file, or on another port, is not simulated. \
                        Name the file, and set the port there.";
             self.doubt(self.rehearsal.line, why);
-        } else if self.other_binary().is_some() {
-            let file = clipped(&options.rest[0], 1);
+        } else if let Some(file) = call.file.filter(|_| self.other_binary().is_some()) {
+            let file = clipped(file, 1);
             self.assume(
                 format!("The check assumes that `{file}` has the server's existing configuration."),
                 "",

@@ -8,7 +8,8 @@ use super::container::{Container, State};
 use super::daemon::Daemon;
 use super::name_hints::{hints_at_server, mentions, sounds_like_server};
 use crate::word_list::is_in;
-use vitrine_kubernetes::container::{File, Server, is_server_program, lines_of_arguments};
+use vitrine_kubernetes::container::{File, Server, is_server_program};
+use vitrine_shell::programs::redis::lines_of_arguments;
 
 fn sounds_like_replica(container: &Container<'_>) -> bool {
     mentions(&container.service.name, "slave replica secondary follower standby readonly")

@@ -5,7 +5,7 @@
 
 use super::address::{Address, LOCAL};
 use crate::words::file_name;
-use vitrine_kubernetes::container::redis_cli::{Invocation, Refusal};
+use vitrine_shell::programs::redis::{Invocation, Refusal};
 
 /// Longer lines are not commands.
 const LINE_LEN_MAX: usize = 4096;

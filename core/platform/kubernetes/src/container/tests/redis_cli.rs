@@ -42,3 +42,24 @@ fn the_cluster_tool_gets_the_password_of_the_environment() {
     let args = words(&["-a", "right", "--cluster", "fix", "up:1"]);
     assert_eq!(bench.requests[0], Request::ClusterTool { args, input: "yes\n".into() });
 }
+
+#[test]
+fn old_models_keep_their_departures_from_the_real_programs() {
+    let run = |follows_gnu, script| {
+        let mut bench = Bench::new("redis:8", &[]).with("/conf/a.conf", "port 1\n");
+        bench.environment.follows_gnu = follows_gnu;
+        bench.bash(script);
+        bench.output
+    };
+    for (script, old, new) in [
+        ("echo 0 ping | redis-cli -h up", "ERR no\n\n", "Invalid redis-cli repeat command option value.\n"),
+        ("echo get a | redis-cli -c -h up", "", "-> Redirected to slot [1] located at down:7000\n"),
+        (
+            "redis-server --dir /conf --include a.conf",
+            "# Fatal error, can't open config file 'a.conf': No such file or directory\n",
+            "",
+        ),
+    ] {
+        assert_eq!([run(false, script), run(true, script)], [old, new], "{script}");
+    }
+}

@@ -121,7 +121,12 @@ fn each_redis_cli_has_its_own_connection_and_never_reaches_another_server() {
 
     works(engine, "redis-server --requirepass 'p w'\nredis-cli -a 'p w' -n 2\nSET figs 1");
     says(engine, "redis-cli GET figs", "NOAUTH");
-    assert_eq!(paste(engine, "redis-cli -a 'p w' -n 2 --scan\nGET figs"), "figs\n\"1\"");
+    let warning =
+        "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.";
+    assert_eq!(
+        paste(engine, "redis-cli -a 'p w' -n 2 --scan\nGET figs"),
+        format!("{warning}\n\"figs\"\n\"1\"")
+    );
     says(engine, "SHUTDOWN\nPING", "!Could not connect");
     says(engine, "redis-cli PING", ":start R6379");
     says(engine, "127.0.0.1:6390> PING", "redis-server --port 6390");
@@ -550,4 +555,46 @@ fn a_line_that_cannot_work_says_why() {
 #[test]
 fn yes_fills_a_pipe() {
     assert_eq!(paste(&mut single(), "$ yes | head -3 | wc -l"), "3");
+}
+
+#[test]
+fn redis_cli_prints_and_exits_as_in_a_pod() {
+    let engine = &mut single();
+    for (line, output) in [
+        (
+            "printf 'SET a 1\\n\\n2 INCR a\\nSET \"b\\nGET a\\nquit\\nDEL a' | redis-cli | xargs",
+            "OK 2 3 Invalid argument(s) 3",
+        ),
+        ("echo 'INCR a' | redis-cli -r 3", "(integer) 4"),
+        ("echo 'INFO cluster' | redis-cli | wc -l", "2"),
+        ("redis-cli --scan", "\"a\""),
+        ("redis-cli -n 99 PING 2>&1 | xargs", "SELECT 99 failed: ERR DB index is out of range PONG"),
+        ("redis-cli -a x PING 2>&1 | cut -c 1-11 | xargs", "Warning: Us AUTH failed PONG"),
+        ("seq 1200 | sed 's/.*/INCR n/' | redis-cli | sed -n '1p;501p;$p' | xargs", "1 501 1200"),
+    ] {
+        assert_eq!(paste(engine, line), output, "{line}");
+    }
+
+    works(engine, "docker run -d --name old redis:7.0");
+    says(engine, "docker exec old redis-cli -t 1 PING", "too old for `-t`");
+}
+
+#[test]
+fn redis_server_reads_nested_includes_and_its_input() {
+    let engine = &mut single();
+    works(engine, "mkdir parts\necho 'include parts/*.conf' > b.conf\necho 'include b.conf' > a.conf");
+    works(engine, "echo 'hz 33' > parts/hz.conf\necho 'port 6400' | redis-server a.conf -");
+    works(engine, "redis-server --port 6401 --include a.conf --save --replicaof 'localhost 6379'");
+    assert_eq!(
+        paste(engine, "for p in 6400 6401; do redis-cli -p $p CONFIG GET hz; done | xargs"),
+        "hz 33 hz 33"
+    );
+    says(engine, "sleep 7\nredis-cli -p 6401 INFO replication", "master_link_status:up");
+
+    says(
+        engine,
+        "echo 'include a.conf' > b.conf\nredis-server a.conf --port 6402",
+        "!`include` can be nested",
+    );
+    says(engine, "redis-server -p 6402", "!redis-server has no option `-p`");
 }

@@ -20,6 +20,7 @@ use vitrine_kubernetes::image::Image;
 use vitrine_report::runbook::{Pace, Topic};
 use vitrine_report::{Level, NodeId, SECOND_US};
 use vitrine_shell::Run;
+use vitrine_shell::programs::redis::Invocation;
 
 /// The maximum time that the tool may run between prompts, in virtual microseconds.
 const WORK_US_MAX: u64 = 1800 * SECOND_US;
@@ -103,12 +104,13 @@ impl Shell {
         pasted.filter(|answer| !answer.is_empty()).or(agrees.then_some("yes")).map(str::to_owned)
     }
 
-    /// Runs the tool. `args` has `--cluster`, its subcommand, and their options.
+    /// Runs the tool. `options.manager` has `--cluster`, its subcommand, and their options.
     pub(in crate::tools) async fn cluster_manager(
         &mut self,
         mut session: Session,
-        mut args: Vec<String>,
+        options: &Invocation,
     ) -> Run {
+        let mut args = options.manager.clone();
         let option_index = args
             .iter()
             .position(|arg| arg == "--cluster")
@@ -149,10 +151,7 @@ impl Shell {
             );
         }
 
-        let mut words = vec!["redis-cli".to_owned()];
-        words.extend(session.user.iter().flat_map(|user| ["--user".to_owned(), user.clone()]));
-        words.extend(session.password.iter().flat_map(|password| ["-a".to_owned(), password.clone()]));
-        words.extend(args.iter().cloned());
+        let words = [vec!["redis-cli".to_owned()], options.login_options(), args.clone()].concat();
         if of_redis_cli(&args[option_index..]) != Some(Effect::No) {
             self.rehearsal.begin_step();
         }

@@ -5,6 +5,7 @@ pub(super) mod logins;
 pub(super) mod node_ids;
 pub(super) mod payloads;
 pub(super) mod product;
+mod prompts;
 pub(super) mod rdb_download;
 pub(super) mod redis_cli;
 pub(super) mod session;

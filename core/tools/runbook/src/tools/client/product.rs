@@ -9,6 +9,7 @@ use vitrine_core::version::Version;
 use vitrine_import::release::{Release, is_valkey};
 use vitrine_report::{NodeId, node_ids};
 use vitrine_shell::Run;
+use vitrine_shell::programs::redis::Refusal;
 
 /// valkey-cli's aliases, each with the option of redis-cli.
 const ALIASES: [(&str, &str); 5] = [
@@ -84,22 +85,6 @@ impl Shell {
         Some(place.map_or(release, |it| self.installed_release(it.nodes[0])))
     }
 
-    /// Returns the password that a client takes from the environment.
-    pub(in crate::tools) fn client_password(&self, program: &str) -> Run<Option<String>> {
-        let redis_password = self.scope.environment("REDISCLI_AUTH");
-        let valkey_password = self.scope.environment("VALKEYCLI_AUTH");
-        if valkey_password.is_none() || valkey_password == redis_password {
-            return Ok(redis_password);
-        }
-        match self.client_product(program) {
-            Product::Redis => Ok(redis_password),
-            Product::Unknown if program != "valkey-cli" => {
-                Err(unknown_client("VALKEYCLI_AUTH", "REDISCLI_AUTH").into())
-            }
-            _ => Ok(valkey_password),
-        }
-    }
-
     /// Replaces valkey-cli's options with those of the simulated redis-cli. Returns the status if the client rejects one.
     pub(in crate::tools) fn translate_valkey_options(
         &mut self,
@@ -113,7 +98,7 @@ impl Shell {
             }
             match (self.client_product(program), option) {
                 (Product::Redis, _) => {
-                    let text = format!("Unrecognized option or bad number of args for: '{arg}'");
+                    let text = Refusal::Unknown(arg.clone()).to_string();
                     let instead = option.map_or("Remove it".into(), |it| format!("Write `{it}`"));
                     return self
                         .fail(text, &format!("Only Valkey's client has this option. {instead}."), 1)

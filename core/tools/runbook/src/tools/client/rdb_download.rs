@@ -15,7 +15,6 @@ use crate::workspace::location::parent;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::size::SizeTask;
-use vitrine_kubernetes::container::redis_cli::Invocation;
 use vitrine_report::{NodeId, SECOND_US};
 use vitrine_shell::errno::{IS_DIRECTORY, NOT_FOUND};
 use vitrine_shell::{Halt, Run};
@@ -23,14 +22,6 @@ use vitrine_shell::{Halt, Run};
 /// The maximum duration of a download, besides the time for a declared size, in virtual microseconds.
 const DOWNLOAD_US_MAX: u64 = 300 * SECOND_US;
 const UNFINISHED: &str = "This download did not finish in the simulation. Use `BGSAVE`, and copy the dump.";
-
-/// Removes `--rdb FILE` from the options of redis-cli, and returns the file.
-pub fn take_rdb_option(args: &mut Vec<String>) -> Option<String> {
-    let at = args.windows(2).position(|pair| pair[0] == "--rdb")?;
-    // The word may also be the value of another option, or an argument of a command.
-    Invocation::read(&args[..at]).ok().filter(|it| it.command.is_empty() && it.manager.is_empty())?;
-    args.drain(at..at + 2).next_back()
-}
 
 /// Why there is no dump.
 enum Failure {

@@ -23,6 +23,7 @@ use vitrine_core::sim::terminal::Answer;
 use vitrine_core::sim::{Life, Target, TermKind, TermLine, World};
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId, SECOND_US};
+use vitrine_shell::programs::redis::{Diagnostic, Redirect, is_quit, is_streaming, setup_commands};
 use vitrine_shell::{Halt, Run, placeholder_in};
 
 /// The maximum time that a command may block, in virtual microseconds.
@@ -66,6 +67,11 @@ pub fn command_line<S: AsRef<str>>(args: &[S]) -> String {
         }
     };
     args.iter().map(word).collect::<Vec<_>>().join(" ")
+}
+
+/// Refuses a command such as `MONITOR`.
+pub fn never_returns(name: &str) -> Halt {
+    format!("`{name}` never returns.").into()
 }
 
 /// Returns whether a command is typically polled in a loop until a node is ready.
@@ -139,27 +145,17 @@ impl Shell {
             _ => {}
         }
 
-        let login: Option<Vec<&str>> = session
-            .password
-            .as_deref()
-            .map(|password| ["AUTH"].into_iter().chain(session.user.as_deref()).chain([password]).collect());
-        let select = session
-            .database
-            .as_deref()
-            .filter(|database| *database != "0")
-            .map(|database| vec!["SELECT", database]);
-
-        for args in login.into_iter().chain(select) {
+        let Session { user, password, database, .. } = &*session;
+        for args in setup_commands(user.as_deref(), password.as_deref(), database.as_deref()) {
             let reply = self.request(terminal, &args).await?;
-            let Some(error) = reply.value.as_ref().and_then(Value::as_error) else {
+            let Some(error @ Value::Error(_)) = &reply.value else {
                 if reply.is_error {
                     return Ok(Some(reply));
                 }
                 continue;
             };
             // redis-cli 7.0 prints the error and sends the command anyway.
-            let step = if args[0] == "AUTH" { "AUTH".to_owned() } else { args.join(" ") };
-            self.print_diagnostic(&format!("{step} failed: {}", String::from_utf8_lossy(error)))?;
+            self.print_diagnostic(&Diagnostic::SetupFailed(&args, error).to_string())?;
             let is_needless = reply.shown.contains("without any password configured");
             if !session.tests_login || args[0] != "AUTH" {
                 self.judge_error(session.node, &reply.shown, if is_needless { &["auth"] } else { &[] });
@@ -216,8 +212,8 @@ impl Shell {
         self.replace_pasted_ids(args);
         let lower: Vec<String> = args.iter().map(|arg| arg.to_lowercase()).collect();
         let words: Vec<&str> = lower.iter().map(String::as_str).collect();
-        if matches!(words[0], "monitor" | "subscribe" | "psubscribe" | "ssubscribe" | "sync" | "psync") {
-            return Err(format!("`{}` never returns.", args[0]).into());
+        if is_streaming(words[0]) {
+            return Err(never_returns(&args[0]));
         }
 
         let args = self.with_addresses(args, &words);
@@ -313,25 +309,17 @@ impl Shell {
             }
 
             let reply = self.request(terminal, args).await?;
-            let error =
-                String::from_utf8_lossy(reply.value.as_ref().and_then(Value::as_error).unwrap_or_default())
-                    .into_owned();
-            let [kind @ ("MOVED" | "ASK"), slot, address] = error.split(' ').collect::<Vec<_>>()[..] else {
-                return Ok(reply);
-            };
-
-            let node = address
-                .rsplit_once(':')
-                .and_then(|(host, port)| node_at(&self.rehearsal, None, Some(host), port.parse().ok()).ok());
+            let Some(redirect) = reply.value.as_ref().and_then(Redirect::of) else { return Ok(reply) };
+            let node = node_at(&self.rehearsal, None, Some(&redirect.host), redirect.port).ok();
             let Some(node) = node.filter(|_| session.follows_redirects && redirects < REDIRECTS_MAX) else {
                 return Ok(reply);
             };
 
             if session.reads_lines {
-                self.print_reply(&format!("-> Redirected to slot [{slot}] located at {address}\n"))?;
+                self.print_reply(&format!("{redirect}\n"))?;
             }
             session.node = node;
-            needs_asking = kind == "ASK";
+            needs_asking = redirect.is_ask;
             redirects += 1;
             session.is_loopback = false;
         }
@@ -398,8 +386,7 @@ impl Shell {
     pub fn is_for_redis_cli(&self, args: &[String]) -> bool {
         let name = args[0].as_str();
         let is_open = self.connections.open.is_some() && self.input.is_none();
-        let is_quit = name.eq_ignore_ascii_case("exit") || name.eq_ignore_ascii_case("quit");
-        (is_open && (is_quit || (is_redis_command(name) && name != "echo")))
+        (is_open && (is_quit(name) || (is_redis_command(name) && name != "echo")))
             || (is_redis_command(name)
                 && !crate::programs::is_program(name)
                 && !(is_runbook_builtin(name) && args.len() > 1))

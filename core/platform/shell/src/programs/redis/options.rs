@@ -9,18 +9,29 @@ const UNSUPPORTED: &str = "-3 -6 --askpass --bigkeys --help --hotkeys --json --k
     --ldb --ldb-sync-mode --memkeys --mono --pipe --quoted-input --quoted-json --replica --slave --stat";
 const UNSUPPORTED_WITH_VALUE: &str = "-s -d -D -X --eval --functions-rdb --intrinsic-latency --lru-test --memkeys-samples \
     --name --pipe-timeout --quoted-pattern --rdb --show-pushes";
+const BAD_OPTION: &str = "Unrecognized option or bad number of args for:";
 
-/// Why a command line cannot be run. Each has the option.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// Why a command line cannot be run. It displays as the real program's error.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// It is the last argument, but takes a value.
+    /// The option is the last argument, but takes a value.
+    #[error("{BAD_OPTION} '{0}'")]
     NoValue(String),
-    /// redis-cli has it, but it is not simulated.
+    /// redis-cli has the option, but not every host simulates it.
+    #[error("`{0}` is not simulated.")]
     Unsupported(String),
-    /// redis-cli does not have it.
+    /// redis-cli does not have the option.
+    #[error("{BAD_OPTION} '{0}'")]
     Unknown(String),
+    /// Only a later release has the option.
+    #[error("{BAD_OPTION} '{0}'")]
+    TooNew(String),
     /// The value of `-u` has no scheme, or an unknown one.
+    #[error("Invalid URI scheme")]
     InvalidUri,
+    /// The value of `-u` has a scheme that only valkey-cli knows.
+    #[error("Invalid URI scheme")]
+    ValkeyUri,
 }
 
 /// The command line of redis-cli.
@@ -32,6 +43,8 @@ pub struct Invocation {
     pub port: Option<String>,
     /// `-s`, which is not simulated.
     pub socket: Option<String>,
+    /// `--rdb`, which is refused like `-s`.
+    pub rdb_path: Option<String>,
     /// `--user`.
     pub user: Option<String>,
     /// `-a`.
@@ -91,13 +104,7 @@ pub fn port_of(text: &str) -> Option<u16> {
 }
 
 impl Invocation {
-    /// Parses arguments that are to be run.
-    pub fn read(args: &[String]) -> Result<Invocation, Refusal> {
-        let (invocation, refusals) = Invocation::scan(args);
-        refusals.into_iter().next().map_or(Ok(invocation), Err)
-    }
-
-    /// Parses arguments that are only inspected, and so continues after an option that could not be run.
+    /// Parses a command line. It continues after an option that cannot be run, because a host may allow that.
     pub fn scan(args: &[String]) -> (Invocation, Vec<Refusal>) {
         let mut invocation = Invocation::default();
         let mut refusals = Vec::new();
@@ -106,6 +113,21 @@ impl Invocation {
             refusals.extend(invocation.take(arg, &mut args).err());
         }
         (invocation, refusals)
+    }
+
+    /// Returns true if the commands come from the standard input, which may be the keyboard.
+    pub fn reads_commands(&self) -> bool {
+        self.command.is_empty() && !self.is_scan
+    }
+
+    /// Returns the login as options, which precede `manager` in the arguments of the simulated `--cluster`.
+    pub fn login_options(&self) -> Vec<String> {
+        let login = [("-a", &self.password), ("--user", &self.user)];
+        login
+            .into_iter()
+            .filter_map(|(option, value)| Some([option.to_owned(), value.clone()?]))
+            .flatten()
+            .collect()
     }
 
     /// Applies one argument, taking its value from `args`. The first that is no option starts the command.
@@ -141,7 +163,11 @@ impl Invocation {
                 self.manager.push(arg.to_owned())
             }
             option if UNSUPPORTED_WITH_VALUE.split(' ').any(|it| it == option) => {
-                self.socket = value().ok().filter(|_| option == "-s").or(self.socket.take());
+                match (option, value().ok()) {
+                    ("-s", path @ Some(_)) => self.socket = path,
+                    ("--rdb", path) => self.rdb_path = path,
+                    _ => {}
+                }
                 return Err(Refusal::Unsupported(arg.to_owned()));
             }
             option if UNSUPPORTED.split(' ').any(|it| it == option) => {
