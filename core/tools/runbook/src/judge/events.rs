@@ -66,6 +66,7 @@ impl Rehearsal {
         self.track_full_syncs();
         self.track_migrations();
         self.judge.saves.poll(&self.experiment.world);
+        self.track_replica_saves();
         self.track_evictions(&before);
         self.track_work();
         self.track_memory();

@@ -3,12 +3,18 @@
 //! A runbook that copies the dump right after `BGSAVE` gets the old dump. So the check records which saves
 //! are still running, and whether the runbook polls them: it reads `INFO` or `LASTSAVE`, and tests the reply
 //! or loops. The slow run then skips fixed sleeps, to see whether the polling alone waits long enough.
+//!
+//! For a backup, it also records what a replica's master had when the replica began to save, whatever the cause:
+//! a command, a save point or a shutdown. Only the end of a save is an event, so each observation keeps the
+//! master's data for a save that may begin before the next one.
 
-use crate::journal::Acknowledged;
-use crate::observed::saves::{Attention, Request, Save};
+use crate::journal::{Acknowledged, Moment};
+use crate::observed::saves::{Attention, Request, Save, may_be_saving};
 use crate::rehearsal::Rehearsal;
 use vitrine_collections::OrdSet;
+use vitrine_core::event::{Event, SaveKind};
 use vitrine_core::persist::aof::AofState;
+use vitrine_core::sim::history::StateChange;
 use vitrine_core::sim::size::SizeTask;
 use vitrine_import::login::hash_of;
 use vitrine_report::NodeId;
@@ -22,7 +28,7 @@ impl Rehearsal {
     pub(super) fn track_save(&mut self, node: NodeId, words: &[&str]) {
         self.journal.has_background_save |= matches!(words, ["bgsave" | "bgrewriteaof", ..]);
         if matches!(words, ["save" | "bgsave", ..]) {
-            self.record_save(node);
+            self.journal.saved.insert(node);
         }
         let Some(server) = self.world.node_at(node).filter(|it| it.snapshot_running()) else { return };
         let task = match words {
@@ -42,15 +48,62 @@ impl Rehearsal {
         self.judge.saves.poll(&self.experiment.world);
     }
 
-    /// Records that a node has saved in the last step. A replica's dump is later compared with its master's data.
-    pub fn record_save(&mut self, node: NodeId) {
-        self.journal.saved.insert(node);
-        self.journal.replica_saves.remove(&node);
+    /// Returns the master whose writes a backup from this node must have, unless that is the node itself.
+    fn backed_up_master(&self, node: NodeId) -> Option<NodeId> {
+        Some(self.master_of(self.initial_master_of(node)))
+            .filter(|&it| it != node && self.has_goal(GoalKind::Backup))
+    }
 
-        let master = self.master_of(self.initial_master_of(node));
-        if master != node && self.has_goal(GoalKind::Backup) {
+    /// Records what the dumps that replicas have finished since the last call must contain.
+    pub(super) fn track_replica_saves(&mut self) {
+        if !self.has_goal(GoalKind::Backup) {
+            return;
+        }
+        let saves = &mut self.judge.saves;
+        for change in self.experiment.world.changes_after(saves.last_change) {
+            saves.last_change = change.number;
+            let has_saved = matches!(
+                change.what,
+                StateChange::Node { event: Event::Saved { kind: SaveKind::Rdb, ok: true } }
+            );
+            let Some(node) = change.node.filter(|_| has_saved) else { continue };
+            match saves.before_save.get(&node) {
+                Some(acknowledged) => self.journal.replica_saves.insert(node, acknowledged.clone()),
+                None => self.journal.replica_saves.remove(&node),
+            };
+        }
+
+        for node in self.judge.node_ids() {
+            if may_be_saving(&self.world, node) {
+                continue;
+            }
+            let Some(master) = self.backed_up_master(node) else {
+                self.judge.saves.before_save.remove(&node);
+                continue;
+            };
+            // The writes of a master that has stopped are still acknowledged.
+            let is_down = self.world.node_at(master).is_none_or(|it| it.status().loading);
+            let (at_us, data) = match self.judge.saves.before_save.get(&node).filter(|_| is_down) {
+                Some(last) => (last.began.at_us, last.data.clone()),
+                None => (self.now_us(), self.world.dataset(&[master])),
+            };
+            let acknowledged = Acknowledged { began: Moment { at_us, line: self.line }, data };
+            self.judge.saves.before_save.insert(node, acknowledged.into());
+        }
+    }
+
+    /// Returns whether a node's dump is from a save in which it was not its shard's master.
+    pub fn has_saved_as_replica(&mut self, node: NodeId) -> bool {
+        self.track_replica_saves();
+        self.journal.replica_saves.contains_key(&node)
+    }
+
+    /// Records that a node has sent a dump in the last step, which is not on its disk.
+    pub fn record_sent_dump(&mut self, node: NodeId, bytes: &[u8]) {
+        self.journal.saved.insert(node);
+        if let Some(master) = self.backed_up_master(node) {
             let acknowledged = Acknowledged { began: self.last_step(), data: self.world.dataset(&[master]) };
-            self.journal.replica_saves.insert(node, acknowledged.into());
+            self.journal.replica_dumps.insert(hash_of(bytes), acknowledged.into());
         }
     }
 

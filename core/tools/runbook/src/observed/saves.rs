@@ -5,7 +5,9 @@
 //! starts later.
 
 use crate::coverage::Site;
-use vitrine_collections::OrdSet;
+use crate::journal::Acknowledged;
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::World;
 use vitrine_core::sim::size::SizeTask;
 use vitrine_report::runbook::LineNumber;
@@ -51,6 +53,17 @@ pub struct Saves {
     pub requests: Vec<Request>,
     /// How many more sleeps the slow run may skip before the first poll, including repeated ones.
     pub early_skips_left: u32,
+    /// For each replica, what its master had when the replica was last seen without a running save.
+    pub before_save: OrdMap<NodeId, Rc<Acknowledged>>,
+    /// The number of the last change on the tape that was searched for the end of a save.
+    pub last_change: u64,
+}
+
+/// Returns false if a node is certainly not writing a dump, in the foreground or in the background.
+pub fn may_be_saving(world: &World, node: NodeId) -> bool {
+    let Some(server) = world.node_at(node) else { return false };
+    let task = || server.size_view().and_then(|view| view.progress).map(|progress| progress.task);
+    server.waits_for_disk() || (server.snapshot_running() && task() != Some(SizeTask::Rewrite))
 }
 
 impl Save {

@@ -136,3 +136,36 @@ fn a_backup_that_never_saves_has_a_warning() {
     let report = check_script("nodes A1\nA1> SAVE\nrun for 1s", "scp A1:/data/dump.rdb /backup/");
     assert_eq!(assert_finding(&report, 1, Topic::Goal, "old dump"), Level::Warning);
 }
+
+/// Checks a backup of the replica A2 whose dump is written by `save`, after `before` and five seconds of writes.
+fn backup_of_replica(before: &str, save: &str, size: &str) -> Report {
+    let lines = format!(
+        "nodes A1 A2\nconf all \"port 6379\\nsave 3600 1\\nrepl-diskless-sync-delay 0\"\nrun for 1s\n\
+         A2> REPLICAOF 10.0.0.1 6379\nworkload app seeds A1 rate 40 keys 100000\n{size}\nrun for 3s"
+    );
+    let text =
+        format!("{before}\nssh A2\nsleep 5\n{save}\ncp /data/dump.rdb /backup/\nsystemctl start redis");
+    let inputs = Inputs { goal: Some("backup".parse().unwrap()), ..single_run(Pace::Script) };
+    finish(Check::new(&world(&lines), &text, inputs).unwrap())
+}
+
+#[test]
+fn a_stale_replica_makes_no_backup_whatever_starts_its_save() {
+    let save_point = "redis-cli config set save '5 0'; sleep 60";
+    let both = "ssh A1 systemctl stop redis; systemctl stop redis; ssh A1 systemctl start redis";
+    for save in ["redis-cli save", "redis-cli shutdown; sleep 1", "systemctl stop redis", save_point, both] {
+        let report = backup_of_replica(":cut A1 A2 for 70s", save, "");
+        assert!(!report.goals[0].reached, "{save}");
+        assert_finding(&report, 4, Topic::Goal, "A2 was behind its master");
+        assert!(backup_of_replica("true", save, "").goals[0].reached, "{save}");
+    }
+}
+
+#[test]
+fn a_dump_need_not_have_the_writes_after_its_save_began() {
+    let late_stop = "redis-cli save; sleep 5; redis-cli shutdown nosave; sleep 1";
+    assert!(backup_of_replica("true", late_stop, "").goals[0].reached);
+    for save in ["systemctl stop redis", "redis-cli config set save '5 0'; sleep 60"] {
+        assert!(backup_of_replica("true", save, "size A1 1GB").goals[0].reached, "{save}");
+    }
+}

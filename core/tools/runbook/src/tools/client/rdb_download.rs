@@ -115,8 +115,7 @@ impl Shell {
         let node = dump.node;
         let run = &mut self.rehearsal;
         run.record_output(&format!("{} sent a dump.", run.name(node)), 1);
-        run.record_save(node);
-        run.record_dump(node, &dump.bytes);
+        run.record_sent_dump(node, &dump.bytes);
         run.journal.downloads.push(dump);
         run.journal.reads.push(FileRead {
             node,

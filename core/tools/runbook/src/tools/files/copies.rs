@@ -69,7 +69,7 @@ impl Shell {
         if read.unfinished_line.is_some() {
             self.rehearsal.follow_short_sleep(Level::Warning);
         } else if task == SizeTask::Save
-            && self.rehearsal.journal.replica_saves.contains_key(&node)
+            && self.rehearsal.has_saved_as_replica(node)
             && let Some(file) = self.data_file(node, path, path)
         {
             self.rehearsal.record_dump(node, &file.bytes);
