@@ -194,3 +194,16 @@ fn a_cache_beside_a_queue_excuses_only_itself() {
     }
     run(AOF, KEPT, &stated.replace("cache", "high-availability")).expect(2, "audited together");
 }
+
+#[test]
+fn a_killed_cache_restarts_empty_and_is_offered_eviction() {
+    let cache = |restart: &str| server("--save ''", &format!("restart: {restart}, mem_limit: 200m"));
+    audit(&cache("always"), "")
+        .expect(1, "FAILED compose.yml: The OOM killer")
+        .expect(1, "After full memory (shard of db), a master's data is lost.")
+        .expect(1, "half of the memory limit and evict the least recently used keys");
+    audit(&cache("'no'"), "").expect(1, "After full memory (shard of db), writes fail until");
+
+    let durable = audit(&cache("always"), "--purpose durable").expect(1, "half of the memory limit.");
+    assert!(!durable.stdout.contains("allkeys-lru"), "{}", durable.stdout);
+}

@@ -394,7 +394,9 @@ pub fn headline(report: &Report, evidence: &[Evidence]) -> String {
             let mut flaws = evidence.iter().zip(&report.findings).filter(|(_, finding)| finding.fails());
             // Pods that never start have no data to lose.
             let pods_start = !flaws.clone().any(|(flaw, _)| flaw.prevents_start());
-            if pods_start && flaws.any(|(flaw, _)| flaw.harm().is_data_lost) {
+            // A cache may lose its data, so its flaw is something else.
+            let needs_data = report.purpose != Purpose::Cache;
+            if pods_start && needs_data && flaws.any(|(flaw, _)| flaw.harm().is_data_lost) {
                 return "A master can lose all its data.".into();
             }
             report.diagnostics.first().map(|it| it.message.clone()).unwrap_or_default()

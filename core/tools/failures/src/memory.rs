@@ -32,6 +32,9 @@ const OVERHEAD_PERCENT: u64 = 5;
 /// How long the clients write to the full server.
 const FULL_US: u64 = 3 * SECOND_US;
 
+/// How long a killed server without persistence may take to accept writes again, including its readiness probe.
+const RETURN_US_MAX: u64 = 120 * SECOND_US;
+
 /// How full a server is during a save, in percent of `maxmemory`. It must still accept writes.
 const SAVED_PERCENT: u64 = 95;
 /// The write rates that the save must withstand, in bytes per second, highest first. A `maxmemory` of 80% of the limit,
@@ -296,7 +299,32 @@ impl FailedSave {
     }
 }
 
-/// Grows a shard to its capacity. Nothing removes the data again, so there is no recovery to judge.
+/// Waits for a shard without persistence to recover from an OOM kill. Returns the harm if it comes back empty and
+/// accepts writes, and `None` if it stays down or a member still has the data.
+async fn restart_empty(baseline: &Baseline, killed: &Session, shard_index: usize) -> Step<Option<Harm>> {
+    let before = baseline.world();
+    let shard = &baseline.layout.shards[shard_index];
+    if shard.members().any(|node| config_of(before, node).and_then(save_command).is_some()) {
+        return Ok(None);
+    }
+
+    let mut session = killed.clone();
+    let until_us = session.lab.now_us() + RETURN_US_MAX;
+    while !session.probes[shard_index].is_steady(session.lab.now_us()) {
+        if session.lab.now_us() >= until_us {
+            return Ok(None);
+        }
+        session.advance(RESTART_POLL_US).await?;
+    }
+
+    let world = &session.lab.world;
+    let data_bytes = |node| world.memory_view(before.name_of_host(node)).map(|it| it.data_bytes);
+    let is_empty = shard.members().filter_map(data_bytes).max() < capacity(before, shard).map(|it| it / 2);
+    let outage_us = session.probes[shard_index].longest_outage(world).len_us();
+    Ok(is_empty.then_some(Harm { is_data_lost: true, outage_us, ..Harm::default() }))
+}
+
+/// Grows a shard to its capacity. Nothing removes the data again, so only a shard that loses it can recover.
 pub async fn fill(baseline: &Baseline, case: &Case, options: &Options) -> Step<Measurement> {
     let before = baseline.world();
     let mut session = baseline.session.clone();
@@ -391,14 +419,21 @@ pub async fn fill(baseline: &Baseline, case: &Case, options: &Options) -> Step<M
     }
 
     let outage_us = probe.longest_outage(world).len_us();
-    let harm = Harm { needs_operator: !symptoms.is_empty(), is_open, outage_us, ..Harm::default() };
+    let is_killed = symptoms.iter().any(|it| it.cause == Cause::OomKill);
+    let recovered = if is_killed { restart_empty(baseline, session, shard_index).await? } else { None };
+    let harm = recovered.unwrap_or(Harm {
+        needs_operator: !symptoms.is_empty(),
+        is_open,
+        outage_us,
+        ..Harm::default()
+    });
     for symptom in symptoms.iter_mut() {
         symptom.harm = harm;
     }
 
     // Nothing is repaired here, so an open outage counts only if a flaw causes it.
     let flaw = symptoms.iter().find(|it| it.cause.level() != Level::Note).cloned();
-    let is_exceeded = |limit_us: &u64| if is_open { flaw.is_some() } else { outage_us > *limit_us };
+    let is_exceeded = |limit_us: &u64| if harm.is_open { flaw.is_some() } else { harm.outage_us > *limit_us };
     if let Some(limit_us) = options.max_outage_us.filter(is_exceeded) {
         let worst = flaw.unwrap_or_else(|| Symptom {
             shard: Some(shard_index),

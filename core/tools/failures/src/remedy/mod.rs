@@ -27,7 +27,7 @@ use edit::Edit;
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::World;
 use vitrine_experiment::layout::Layout;
-use vitrine_report::audit::Options;
+use vitrine_report::audit::{Options, Purpose};
 
 /// Narrows a layout to the shards that a fix for this cause should change. In a setup with both kinds,
 /// persistence fixes skip the caches, and the eviction fix applies only to them.
@@ -131,6 +131,10 @@ pub fn candidates(world: &World, layout: &Layout, cause: Cause, options: &Option
             ]
         }
         Cause::EphemeralData | Cause::SigtermIgnored => compose::candidates(&advisor, cause),
+        Cause::OomKill => {
+            let is_cache = |shard| purpose::of_shard(world, layout, Some(shard), options) == Purpose::Cache;
+            [advisor.for_scale(cause), vec![advisor.bound_caches(is_cache)]].concat()
+        }
         _ => advisor.for_scale(cause),
     };
 

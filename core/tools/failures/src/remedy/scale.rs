@@ -163,6 +163,20 @@ impl Advisor<'_> {
         Remedy::new("set `maxmemory` to half of the memory limit", edits)
     }
 
+    /// Sets `maxmemory`, and lets the caches evict. A cache that refuses writes instead would have a new flaw.
+    pub fn bound_caches(&self, is_cache: impl Fn(usize) -> bool) -> Remedy {
+        let mut caches = self.layout.clone();
+        caches.shards = (0..).zip(caches.shards).filter(|it| is_cache(it.0)).map(|it| it.1).collect();
+        let bound = self.bound_memory();
+        let evict = Advisor { world: self.world, layout: &caches }.evict_any_key();
+        if bound.edits.is_empty() || evict.edits.is_empty() { Remedy::default() } else { bound.and(evict) }
+    }
+
+    fn evict_any_key(&self) -> Remedy {
+        let step = "evict the least recently used keys";
+        self.set(step, "maxmemory-policy", "allkeys-lru", |it| !directives::evicts_any_key(it))
+    }
+
     /// Makes Docker start each container when its host boots.
     fn start_at_boot(&self) -> Remedy {
         let edit = |&node: &NodeId| {
@@ -207,14 +221,7 @@ impl Advisor<'_> {
                 let with_aof = (!aof.edits.is_empty()).then(|| self.start_at_boot().and(aof));
                 return [self.start_at_boot()].into_iter().chain(with_aof).collect();
             }
-            Cause::NoEviction => {
-                return vec![self.set(
-                    "evict the least recently used keys",
-                    "maxmemory-policy",
-                    "allkeys-lru",
-                    |it| !directives::evicts_any_key(it),
-                )];
-            }
+            Cause::NoEviction => return vec![self.evict_any_key()],
             Cause::OomKill if self.layout.scale.bytes == 0 => return vec![self.bound_memory()],
             Cause::OomKill => {
                 let bound = Some(self.bound_memory()).filter(|it| !it.edits.is_empty());
