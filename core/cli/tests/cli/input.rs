@@ -167,6 +167,7 @@ fn templates_and_profiles_with_the_same_servers_need_no_choice() {
 fn two_links_are_two_setups() {
     let [one, other] = [PASSES, "vitrine 1\nnodes B1\n"].map(|text| text_to_link(text).unwrap());
     vitrine(folder(&[]), &format!("audit https://example.org/#s={one} https://example.org/#s={other}"))
+        .expect(2, "files:\n  --setup 1  link")
         .expect(2, "--setup 2  link-2");
 }
 

@@ -125,7 +125,8 @@ impl Diagnostic {
     pub fn rewrite(&mut self, change: &dyn Fn(&str) -> String) {
         if self.evidence.is_none() {
             // What looked like the end of the first sentence may be inside a password.
-            let text = format!("{} {}", self.message, self.details.join("\n"));
+            let separator = if self.message.ends_with('.') { ' ' } else { '\n' };
+            let text = format!("{}{separator}{}", self.message, self.details.join("\n"));
             let new = Diagnostic::new(&self.id, self.severity, &change(text.trim_end()));
             self.message = new.message;
             self.details = new.details;
