@@ -157,3 +157,65 @@ fn an_undecided_policy_hides_no_error() {
     let files = [("db.yaml", &server[..]), ("app.yaml", &app), ("policy.yaml", &by_label("team: a"))];
     check(&files, "", 1, &["app-login app.yaml:4", "uncertain-policy app.yaml:4"]);
 }
+
+#[test]
+fn an_overlay_is_a_gap_only_if_it_can_affect_the_servers_or_their_clients() {
+    const BASE: &str = "resources: [../base]\n";
+    let audit = |app: &str, overlay: &str| {
+        let files = [
+            ("db/db.yaml", &stateful_set("")[..]),
+            ("db/kustomization.yaml", "resources: [db.yaml]\n"),
+            ("base/app.yaml", app),
+            ("base/kustomization.yaml", "resources: [app.yaml]\n"),
+            ("prod/kustomization.yaml", overlay),
+        ];
+        vitrine(repository(&files), &format!("{AUDIT} ."))
+    };
+    let (unrelated, client) = (pod("MODE: fast"), pod("REDIS_HOST: redis"));
+    let moving = format!("{BASE}namespace: prod\n");
+
+    audit(&unrelated, &moving).expect(0, "PASSED");
+    audit(&client, &format!("{BASE}images: [{{name: shop, newTag: v2}}]\n")).expect(0, "PASSED");
+
+    for (app, overlay) in [
+        (&client, &moving[..]),
+        (&unrelated, "resources: [../base, ../db]\n"),
+        (&unrelated, "resources: [../base, ../absent]\n"),
+        (&unrelated, "resources: ['https://example.org/more.yaml']\n"),
+        (&unrelated, "resources: [../base]\nhelmCharts: [{name: store}]\n"),
+        (&unrelated, "resources: [../base]\nconfigMapGenerator: [{name: app, literals: [REDIS_HOST=x]}]\n"),
+    ] {
+        audit(app, overlay).expect(2, "unknown[partial-setup]");
+    }
+}
+
+#[test]
+fn a_limit_range_in_an_unknown_namespace_matters_only_if_it_would_change_the_pod() {
+    let audit = |resources: &str, bounds: &str| {
+        let server = stateful_set("--maxmemory, 64mb") + &format!("        resources: {{{resources}}}\n");
+        let range = object("v1", "LimitRange", "''", &format!("{{limits: [{{type: Container, {bounds}}}]}}"));
+        vitrine(repository(&[("db.yaml", &server), ("rules.yaml", &range)]), AUDIT)
+    };
+    let (limited, default) = ("limits: {memory: 256Mi}", "default: {memory: 32Mi}");
+
+    audit(limited, default).expect(0, "PASSED");
+    audit("", default).expect(2, "do not show whether it is in the servers' namespace");
+    audit(limited, "max: {memory: 32Mi}").expect(2, "may reject");
+}
+
+#[test]
+fn the_advice_has_every_missing_rule_with_its_namespace() {
+    let closed = |namespace| {
+        let spec = "{podSelector: {}, policyTypes: [Ingress, Egress]}";
+        object("networking.k8s.io/v1", "NetworkPolicy", namespace, spec)
+    };
+    let app = pod("REDIS_HOST: redis.shop").replace("namespace: shop", "namespace: web");
+    let policies = format!("{}---\n{}", closed("shop"), closed("web"));
+    vitrine(
+        repository(&[("db.yaml", &stateful_set("")), ("app.yaml", &app), ("policy.yaml", &policies)]),
+        AUDIT,
+    )
+    .expect(1, "an `ingress` rule for the connection (`rules` in the namespace `shop`)")
+    .expect(1, "an `egress` rule for the connection (`rules` in the namespace `web`)")
+    .expect(1, "an `egress` rule for UDP port 53 (`rules` in the namespace `web`)");
+}

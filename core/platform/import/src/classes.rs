@@ -50,6 +50,8 @@ pub const MISSING_FILE: GapClass = GapClass { id: "missing-file", impact: GapImp
 pub const UNSET_VARIABLE: GapClass = GapClass { id: "unset-variable", impact: GapImpact::Unknown };
 /// The setup may not start as written.
 pub const UNCERTAIN_START: GapClass = GapClass { id: "uncertain-start", impact: GapImpact::Unknown };
+/// [`INVALID_SETTING`] for a directive that the real server may have, because its version is a guess.
+pub const UNRECOGNIZED_DIRECTIVE: GapClass = GapClass { id: INVALID_SETTING.id, impact: GapImpact::Unknown };
 /// The server's user may be unable to write to its claim or bind mount.
 pub const VOLUME_OWNER: GapClass = GapClass { id: "volume-owner", impact: GapImpact::Unknown };
 /// The server lacks what the application's library may need.
@@ -98,9 +100,10 @@ pub const LIKELY_ERRORS: &[&GapClass] = &[
     &UNLOADED_MODULE,
     &UNCERTAIN_ADDRESS,
     &UNCERTAIN_POLICY,
+    &UNRECOGNIZED_DIRECTIVE,
 ];
 
-/// All classes of this module.
+/// A class for each ID of this module.
 pub const ALL: &[&GapClass] = &[
     &DOES_NOT_START,
     &DEAD_SERVICE,

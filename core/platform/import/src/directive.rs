@@ -5,13 +5,31 @@
 //! quote lines through `redacted_line`.
 
 use crate::{newer, words};
+use std::sync::LazyLock;
+use vitrine_collections::OrdSet;
 use vitrine_core::config::lookup;
+use vitrine_core::sim::language::nearest;
+
+/// The directives that are not settings.
+const OTHERS: [&str; 5] = ["include", "user", "loadmodule", "rename-command", "sentinel"];
 
 /// Whether a lowercase word is a directive of any known version.
 pub fn is_directive(word: &str) -> bool {
-    const OTHERS: [&str; 5] = ["include", "user", "loadmodule", "rename-command", "sentinel"];
     let is_known = lookup(word.as_bytes()).is_some() || newer::is_simulated(word);
     is_known || OTHERS.contains(&word) || newer::version_of(word).is_some()
+}
+
+/// Returns whether a line could be valid in a release that is newer than all known ones: it has the form of a setting,
+/// and its lowercase `name` is neither a known directive nor a misspelling of one.
+pub(crate) fn may_be_newer(name: &str, values: &[String]) -> bool {
+    static KNOWN: LazyLock<OrdSet<&str>> =
+        LazyLock::new(|| newer::known_directives().chain(OTHERS).collect());
+
+    let is_name =
+        name.split('-').all(|word| !word.is_empty() && word.bytes().all(|it| it.is_ascii_alphanumeric()));
+    // A plain word with several values is more likely a comment that has lost its `#`.
+    let has_values = values.len() == 1 || values.len() > 1 && name.contains('-') && values[0] != "=";
+    is_name && has_values && !is_directive(name) && nearest(name, KNOWN.iter().copied()).is_none()
 }
 
 /// Returns the word that an invalid line has in place of a directive. A line of one word may itself be a password.

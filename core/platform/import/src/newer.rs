@@ -97,13 +97,20 @@ pub(crate) fn version_of(directive: &str) -> Option<&'static str> {
     listed.or_else(|| MODULES.iter().any(|prefix| directive.starts_with(prefix)).then_some("Redis 8.0"))
 }
 
+/// Returns the directives of all known versions, with their aliases and with repetitions.
+pub(super) fn known_directives() -> impl Iterator<Item = &'static str> {
+    simulated_directives().chain(NEWER.iter().flat_map(|(_, names)| names.iter().copied()))
+}
+
+fn simulated_directives() -> impl Iterator<Item = &'static str> {
+    let all = Version::ALL.iter().flat_map(|&version| directives_of(version));
+    all.flat_map(|directive| [Some(directive.name), directive.alias]).flatten()
+}
+
 /// Returns whether a simulated version has a lowercase directive that Redis 7.0 lacks. It is called for every line of a text.
 pub(super) fn is_simulated(directive: &str) -> bool {
-    static NAMES: LazyLock<OrdSet<&str>> = LazyLock::new(|| {
-        let all = Version::ALL.iter().flat_map(|&version| directives_of(version));
-        let names = all.flat_map(|directive| [Some(directive.name), directive.alias]).flatten();
-        names.filter(|name| lookup(name.as_bytes()).is_none()).collect()
-    });
+    static NAMES: LazyLock<OrdSet<&str>> =
+        LazyLock::new(|| simulated_directives().filter(|name| lookup(name.as_bytes()).is_none()).collect());
     NAMES.contains(directive)
 }
 

@@ -159,9 +159,13 @@ impl Release {
     /// Returns whether it certainly cannot load files of this RDB version. A tag such as `8` can still gain newer ones.
     pub(crate) fn refuses_rdb(self, version: u32) -> bool {
         let is_of_other_product = version > 11 && (version >= 80) != self.is_valkey;
+        is_of_other_product || self.is_fixed() && version > self.rdb()
+    }
+
+    /// Returns whether it names one series for good. A tag such as `latest` or `8` moves on to newer ones.
+    pub(crate) fn is_fixed(self) -> bool {
         let newest_major = Release::of_version(Version::nearest(self.is_valkey, None, None)).major;
-        let is_fixed = self.minor.is_some() || self.major.is_some() && self.major < newest_major;
-        is_of_other_product || is_fixed && version > self.rdb()
+        self.minor.is_some() || self.major.is_some() && self.major < newest_major
     }
 
     /// Returns [`Release::reads`] for the versions that stand in for the two releases.

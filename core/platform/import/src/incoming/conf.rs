@@ -16,13 +16,13 @@ use super::section::Section;
 use super::text::{Encoding, read_text};
 use super::version::Chosen;
 use crate::classes;
-use crate::directive::{is_directive, redacted_line};
+use crate::directive::{is_directive, may_be_newer, redacted_line};
 use crate::newer;
 use crate::words;
 use vitrine_collections::OrdMap;
 use vitrine_core::config::text::{glob_matches, quote, split_args};
 use vitrine_core::config::{Config, ConfigError, SENTINEL_PORT, lookup, lookup_in};
-use vitrine_core::sim::model::GapSource;
+use vitrine_core::sim::model::{GapClass, GapSource};
 use vitrine_core::sim::stored;
 use vitrine_core::version::{Behavior, Version};
 
@@ -204,12 +204,21 @@ const COMMENT: &str = "a comment must be on its own line";
 /// Returns the note for a rejected line. One with a placeholder is classed as an unset variable, because the
 /// deployment may fill it in.
 fn rejected(source: &GapSource, line: &str, why: &str) -> Note {
-    let GapSource { file, line: number } = source;
     let is_template = ["$", "{{", "{%", "<"].iter().any(|mark| line.contains(mark));
+    rejected_as(
+        if is_template { &classes::UNSET_VARIABLE } else { &classes::INVALID_SETTING },
+        source,
+        line,
+        why,
+    )
+}
+
+fn rejected_as(class: &'static GapClass, source: &GapSource, line: &str, why: &str) -> Note {
+    let GapSource { file, line: number } = source;
     Note::Rejected {
         place: number.map_or_else(|| file.clone(), |number| format!("line {number} of {file}")),
         source: Some(Box::new(source.clone())),
-        class: if is_template { &classes::UNSET_VARIABLE } else { &classes::INVALID_SETTING },
+        class,
         text: redacted_line(line),
         why: why.to_owned(),
     }
@@ -277,6 +286,9 @@ impl ConfReader<'_> {
                         self.push(before);
                         self.note_comment(&place, before);
                     }
+                    (_, None) if !self.conf.chosen.is_pinned && may_be_newer(&name, values) => {
+                        self.doubt(&place, line);
+                    }
                     (Some(why), _) => self.reject(&place, line, &why),
                 },
                 LineVerdict::Change(new) => self.push(&new),
@@ -340,6 +352,15 @@ impl ConfReader<'_> {
     fn reject(&mut self, place: &GapSource, line: &str, why: &str) {
         self.push(&format!("{LEFT_OUT}{line}"));
         self.conf.notes.push(rejected(place, line, why));
+    }
+
+    /// Comments out a line that only a newer release than the guessed one could accept.
+    fn doubt(&mut self, place: &GapSource, line: &str) {
+        let version = self.conf.chosen.version;
+        let why =
+            format!("{version} has no such directive, but that version is a guess, because no file pins one");
+        self.push(&format!("{LEFT_OUT}{line}"));
+        self.conf.notes.push(rejected_as(&classes::UNRECOGNIZED_DIRECTIVE, place, line, &why));
     }
 
     /// Handles an unknown directive in sentinel.conf. Redis 8 skips it. Redis 7.4 is simulated as Redis 8,

@@ -49,6 +49,7 @@ impl Incoming {
     /// Simulates all servers as this version, whatever the files say.
     pub fn force_version(&mut self, version: Version) {
         let note = format!("All servers are simulated as {version}, as you chose.");
-        self.chosen = Chosen { version, is_exact: true, is_forced: true, note, ..Chosen::default() };
+        self.chosen =
+            Chosen { version, is_exact: true, is_pinned: true, is_forced: true, note, ..Chosen::default() };
     }
 }

@@ -4,7 +4,7 @@
 //! A message has one or two short sentences: the cause, then the remedy. It omits the file's name, which is
 //! shown next to it.
 
-use crate::words;
+use crate::{classes, words};
 use std::fmt;
 use vitrine_core::sim::model::{Gap, GapClass, GapKind, GapSource};
 use vitrine_core::version::Version;
@@ -332,6 +332,11 @@ impl fmt::Display for Note {
                 let names = words::list(directives);
                 write!(f, "{names} {are} from {version}. The simulated {simulated} lacks {them}, so {they} {are} ignored.")
             }
+            Note::Rejected { place, text, why, class, .. } if **class == classes::UNRECOGNIZED_DIRECTIVE => write!(
+                f,
+                "The server may not start with `{text}` ({place}): {why}. The line is ignored here. Fix it, or accept \
+                 this finding if your version has the directive."
+            ),
             Note::Rejected { place, text, why, .. } => write!(
                 f,
                 "The server would not start with `{text}` ({place}): {}. The error is ignored here; fix the line.",

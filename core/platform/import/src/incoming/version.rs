@@ -21,6 +21,8 @@ pub(super) struct Chosen {
     pub version: Version,
     /// The real server is this very version, so it rejects the directives of others.
     pub is_exact: bool,
+    /// The user or a file fixes the real server's release series. Otherwise, it may be newer than any known one.
+    pub is_pinned: bool,
     /// The node's own image names `release`.
     pub is_image: bool,
     /// The user chose it, and no file can change it.
@@ -39,6 +41,7 @@ impl Chosen {
         Chosen {
             version,
             is_exact,
+            is_pinned: release.is_fixed(),
             release: Some(release),
             note: release.explain(source),
             ..Chosen::default()
@@ -48,7 +51,8 @@ impl Chosen {
     /// Chooses the version that the mark in a configuration names.
     pub fn named_in(conf: &str) -> Option<Chosen> {
         let version = stored::version(conf)?;
-        Some(Chosen { version, note: format!("A configuration names {version}."), ..Chosen::default() })
+        let note = format!("A configuration names {version}.");
+        Some(Chosen { version, is_pinned: true, note, ..Chosen::default() })
     }
 
     /// Chooses the version for the fields of `INFO`. Valkey also reports a `redis_version`.
@@ -117,7 +121,11 @@ pub(super) fn of_dumps<'a>(products: impl Iterator<Item = &'a Product>) -> Optio
             _ => Release::parse(is_valkey, ""),
         };
         // The data may be older than the server that loads it.
-        Some(Chosen { is_exact: false, ..Chosen::of(named.or(by_format)?, "The data file") })
+        Some(Chosen {
+            is_exact: false,
+            is_pinned: false,
+            ..Chosen::of(named.or(by_format)?, "The data file")
+        })
     };
     products.filter_map(chosen).max_by_key(rank)
 }

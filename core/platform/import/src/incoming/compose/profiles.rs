@@ -29,7 +29,8 @@ impl Selection<'_> {
 }
 
 /// Returns the selections to offer: first for `wanted`, which comes from `COMPOSE_PROFILES`, then for no
-/// profile, each single profile, and all profiles. Choices that start the same servers are listed once.
+/// profile, each profile with those that it requires, and all profiles. Choices that start the same servers are
+/// listed once.
 pub(super) fn selections<'a>(services: &'a [Service], wanted: &[&str]) -> Vec<Selection<'a>> {
     let mut profiles: Vec<&str> = Vec::new();
     for profile in services.iter().filter(|it| it.is_relevant()).flat_map(Service::profiles) {
@@ -42,7 +43,7 @@ pub(super) fn selections<'a>(services: &'a [Service], wanted: &[&str]) -> Vec<Se
     if !wanted.is_empty() {
         all.push(select(services, &[], " without a profile".into()));
     }
-    all.extend(profiles.iter().map(|name| select(services, &[name], format!(" with the profile {name}"))));
+    all.extend(profiles.iter().map(|name| select_with_required(services, name)));
     all.push(select(services, &["*"], " with all profiles".into()));
 
     let mut distinct: Vec<Selection<'a>> = Vec::new();
@@ -59,6 +60,21 @@ pub(super) fn selections<'a>(services: &'a [Service], wanted: &[&str]) -> Vec<Se
         distinct.retain(|it| !it.relevant().is_empty());
     }
     distinct
+}
+
+/// Returns what starts with a profile and those of its dependencies. Compose rejects the profile without them, so
+/// nobody uses it alone.
+fn select_with_required<'a>(services: &'a [Service], profile: &'a str) -> Selection<'a> {
+    let mut wanted = vec![profile];
+    loop {
+        let noun = if wanted.len() == 1 { "profile" } else { "profiles" };
+        let selection = select(services, &wanted, format!(" with the {noun} {}", words::list(&wanted)));
+        let inactive = selection.services.iter().find(|it| !is_active(&it.yaml, &selection.profiles));
+        match inactive.and_then(|&service| service.profiles().first().copied()) {
+            Some(required) if wanted.len() < OFFERS_MAX => wanted.push(required),
+            _ => return selection,
+        }
+    }
 }
 
 /// Returns whether these profiles enable a service.

@@ -161,7 +161,10 @@ impl Daemon<'_> {
             let takes_lines = outcome.is_guessed || container.service.unset().is_empty();
             for process in container.processes.iter_mut().filter(|_| takes_lines) {
                 process.conf.notes.retain(|note| {
-                    let Note::Rejected { text, why, .. } = note else { return true };
+                    let Note::Rejected { text, why, class, .. } = note else { return true };
+                    if **class == classes::UNRECOGNIZED_DIRECTIVE {
+                        return true;
+                    }
                     // A file can have many renames, so the command's name finds the line.
                     let renamed = text.strip_prefix("rename-command ").map(directive_of);
                     container

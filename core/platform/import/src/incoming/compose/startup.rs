@@ -45,6 +45,7 @@ impl<'a> Daemon<'a> {
         let sibling_version = services.iter().find_map(|service| chosen_by(service));
         let default_version = of_files.or_own(sibling_version.map(|other| Chosen {
             is_exact: false,
+            is_pinned: false,
             is_image: false,
             ..other
         }));

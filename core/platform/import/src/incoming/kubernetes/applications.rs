@@ -25,8 +25,8 @@ use super::environment::{Environment, is_placeholder};
 use super::fidelity::{conf_with_tls, is_faithful, is_faithful_sentinel, lacks_input};
 use super::permissions::{run_as_user, server_user};
 use super::routes::{
-    Block, Peer, TargetPort, find_block, has_plugin_policies, is_tcp, may_be_in, may_share_namespace,
-    namespace, nodes_behind, pod_labels, selects,
+    Peer, TargetPort, find_blocks, has_plugin_policies, is_tcp, may_be_in, may_share_namespace,
+    missing_rules, namespace, nodes_behind, pod_labels, selects,
 };
 use super::selection::PROXIES;
 use super::service_links::sets_redis_port;
@@ -312,7 +312,8 @@ impl Cluster<'_> {
         let source = Peer { namespace: namespace(client), labels: &pod_labels(client) };
         let target = Peer { namespace: namespace(service), labels: &pod.labels };
 
-        let Some(block) = find_block(all, &source, &target, &port, true) else { return Ok(()) };
+        let blocks = find_blocks(all, &source, &target, &port, true);
+        let Some(block) = blocks.first() else { return Ok(()) };
         if let Some(doubt) = block.doubt() {
             if !self.doubts_policies {
                 return Ok(());
@@ -321,12 +322,12 @@ impl Cluster<'_> {
             return Err(Failure::new(&classes::UNCERTAIN_POLICY, address.variable, &predicate));
         }
 
-        let Block { policy, rules, is_dns, .. } = block;
-        let why = if is_dns {
-            format!("but the NetworkPolicy `{policy}` blocks DNS. Add an `egress` rule for UDP port 53.")
-        } else {
-            format!("but the NetworkPolicy `{policy}` blocks the connection. Add an `{rules}` rule for it.")
-        };
+        let traffic = if block.is_dns { "DNS" } else { "the connection" };
+        let why = format!(
+            "but the NetworkPolicy {} blocks {traffic}. {}",
+            block.policy_name(),
+            missing_rules(&blocks)
+        );
         let failure = Failure::of_host(address, &why).certain_if(!has_plugin_policies(all));
         Err(self.unknown_if_kustomized(failure, &classes::UNCERTAIN_POLICY))
     }

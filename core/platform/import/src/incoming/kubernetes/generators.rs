@@ -29,7 +29,7 @@ pub(super) fn generators(root: &Value) -> impl Iterator<Item = Generator<'_>> {
 }
 
 /// Resolves a path from the folder of the kustomization at `origin`.
-fn resolve(origin: &str, path: &str) -> String {
+pub(super) fn resolve(origin: &str, path: &str) -> String {
     join(&format!("/{}", folder_of(origin)), path)[1..].to_owned()
 }
 

@@ -19,6 +19,7 @@ mod generators;
 mod kustomization;
 mod mistakes;
 mod operators;
+mod overlays;
 mod peer_policies;
 mod permissions;
 mod restrictions;
@@ -124,10 +125,11 @@ pub(super) fn servers(incoming: &Incoming, problems: &mut Vec<Problem>) -> Vec<S
         drafts.insert(0, Draft { documents: all.clone(), ..Draft::default() });
     }
 
+    let overlay = overlays::first_relevant(&incoming.found, &all);
     let has_more = drafts.len() > OFFERS_MAX;
     let mut offers = Vec::new();
     for mut draft in drafts.into_iter().take(OFFERS_MAX) {
-        if let Some(found) = kustomizations(&incoming.found).next() {
+        if let Some(found) = overlay {
             draft.has_overlay = true;
             draft.guess(
                 &classes::PARTIAL_SETUP,

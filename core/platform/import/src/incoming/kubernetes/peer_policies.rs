@@ -4,7 +4,7 @@
 //! this module compares them with the policies.
 
 use super::draft::Draft;
-use super::routes::{Block, Peer, TargetPort, find_block, has_plugin_policies, namespace};
+use super::routes::{Block, Peer, TargetPort, find_blocks, has_plugin_policies, missing_rules, namespace};
 use super::workloads::{runs_servers, template};
 use crate::classes;
 use crate::incoming::remark::Remark;
@@ -54,9 +54,8 @@ pub(super) fn check(draft: &Draft, world: &World, servers: &[Server]) -> Vec<Gap
     {
         let Some((block, text)) = obstacle(draft, world, link) else { continue };
         let Block { policy, rules, undecided_field, .. } = block;
-        if reported.insert((policy, undecided_field)) {
-            let own =
-                all.iter().filter(|it| kind(&it.object) == "NetworkPolicy" && name(&it.object) == policy);
+        if reported.insert((block.policy_name(), undecided_field)) {
+            let own = all.iter().filter(|it| it.object == *policy);
             let sections = Vec::from_iter(own.map(|it| it.section.clone()));
             let remark = match undecided_field {
                 Some(field) => Remark::new(&classes::UNCERTAIN_POLICY, field, text),
@@ -168,21 +167,17 @@ fn obstacle<'a>(draft: &'a Draft, world: &World, link: &Link) -> Option<(Block<'
     let source = Peer { namespace: namespace(from_workload), labels: &from_pod.labels };
     let target = Peer { namespace: namespace(to_workload), labels: &to_pod.labels };
     let port = TargetPort { number: link.port, pod: &world.workload_of(link.to)?.0.template };
-    let block = find_block(&draft.provided, &source, &target, &port, link.needs_dns)?;
+    let blocks = find_blocks(&draft.provided, &source, &target, &port, link.needs_dns);
+    let advice = missing_rules(&blocks);
+    let block = blocks.into_iter().next()?;
 
-    let Block { policy, rules, is_dns, .. } = block;
+    let (policy, from, to) = (block.policy_name(), &from_pod.name, &to_pod.name);
     let text = if let Some(doubt) = block.doubt() {
-        format!("{} must reach port {} of {}, but {doubt}", from_pod.name, link.port, to_pod.name)
-    } else if is_dns {
-        format!(
-            "The NetworkPolicy `{policy}` blocks DNS, so {} cannot find {}. Add an `egress` rule for UDP port 53.",
-            from_pod.name, to_pod.name
-        )
+        format!("{from} must reach port {} of {to}, but {doubt}", link.port)
+    } else if block.is_dns {
+        format!("The NetworkPolicy {policy} blocks DNS, so {from} cannot find {to}. {advice}")
     } else {
-        format!(
-            "The NetworkPolicy `{policy}` keeps {} from reaching port {} of {}. Add an `{rules}` rule for it.",
-            from_pod.name, link.port, to_pod.name
-        )
+        format!("The NetworkPolicy {policy} keeps {from} from reaching port {} of {to}. {advice}", link.port)
     };
     Some((block, text))
 }

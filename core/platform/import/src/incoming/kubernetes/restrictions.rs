@@ -8,7 +8,7 @@ use super::draft::Draft;
 use super::foreign::group;
 use super::routes::{may_share_namespace, namespace, pod_labels};
 use super::selection::describe;
-use super::workloads::{WORKLOADS, has_servers};
+use super::workloads::{WORKLOADS, has_servers, template};
 use crate::classes;
 use crate::incoming::remark::Remark;
 use crate::word_list::is_in;
@@ -140,23 +140,41 @@ impl Restriction {
     }
 }
 
-/// Returns a field that is not evaluated although the table allows it, or that is outside of `spec`.
-fn unknown_beyond_table(draft: &Draft, object: &Value) -> Option<&'static str> {
-    // The simulated objects lack a namespace that only a kustomization or kubectl sets.
-    let simulated = || draft.documents.iter().map(|it| &it.object);
-    let is_applied = || {
-        let own = simulated().find(|it| kind(it) == kind(object) && name(it) == name(object));
-        own.is_some_and(|own| {
-            simulated().filter(|it| has_servers(it)).all(|it| namespace(it) == namespace(own))
-        })
-    };
+/// Returns whether an object is of a kind that can block or limit pods.
+pub(super) fn is_restriction(object: &Value) -> bool {
+    KINDS.iter().any(|it| it.describes(object))
+}
+
+/// Returns whether a LimitRange may give a server's pod a memory limit that the simulation lacks, because the files do
+/// not show that they share a namespace.
+fn has_unapplied_default(draft: &Draft, range: &Value) -> bool {
     let has_default =
         |bounds: &Value| !bounds["default"]["memory"].is_null() || !bounds["max"]["memory"].is_null();
+    if kind(range) != "LimitRange" || !items(&range["spec"]["limits"]).iter().any(has_default) {
+        return false;
+    }
 
+    // The simulated objects lack a namespace that only a kustomization or kubectl sets.
+    let simulated = || draft.documents.iter().map(|it| &it.object);
+    let Some(own) = simulated().find(|it| kind(it) == kind(range) && name(it) == name(range)) else {
+        return true;
+    };
+
+    // The manifest checks a container's own limit against each range that may be in its namespace.
+    let overrides_default = |workload: &Value| {
+        let spec = &template(workload)["spec"];
+        let mut containers = items(&spec["initContainers"]).iter().chain(items(&spec["containers"]));
+        may_share_namespace(own, workload)
+            && containers.all(|it| !it["resources"]["limits"]["memory"].is_null())
+    };
+    simulated()
+        .filter(|it| has_servers(it))
+        .any(|it| namespace(it) != namespace(own) && !overrides_default(it))
+}
+
+/// Returns a field that is not evaluated although the table allows it, or that is outside of `spec`.
+fn unknown_beyond_table(object: &Value) -> Option<&'static str> {
     match kind(object) {
-        "LimitRange" if items(&object["spec"]["limits"]).iter().any(has_default) && !is_applied() => {
-            Some("metadata.namespace")
-        }
         // Without any rule, they allow nothing.
         "AuthorizationPolicy" => Some("rules"),
         "NetworkPolicy" | "GlobalNetworkPolicy" if group(object).ends_with("projectcalico.org") => {
@@ -182,9 +200,22 @@ pub(super) fn check(draft: &Draft) -> Vec<Gap> {
             continue;
         }
 
+        let mut report = |clue: &str, text: String| {
+            let remark = Remark::new(&classes::UNEVALUATED_RESTRICTION, clue, text);
+            gaps.push(remark.at(std::slice::from_ref(&document.section)));
+        };
+        if has_unapplied_default(draft, object) {
+            let text = format!(
+                "The {} sets a default memory limit, but the files do not show whether it is in the servers' namespace. \
+                 Set `metadata.namespace` on both, or give each of the servers' containers its own memory limit.",
+                describe(object)
+            );
+            report("default max", text);
+        }
+
         let mut fields = OrdSet::new();
         restriction.find_unknown("", &object["spec"], &mut fields);
-        fields.extend(unknown_beyond_table(draft, object).map(str::to_owned));
+        fields.extend(unknown_beyond_table(object).map(str::to_owned));
         let Some(first) = fields.first() else { continue };
 
         let shown = fields.iter().take(FIELDS_SHOWN_MAX).map(|it| format!("`{}`", words::key(it.as_bytes())));
@@ -194,9 +225,7 @@ pub(super) fn check(draft: &Draft) -> Vec<Gap> {
             describe(object),
             words::list(&Vec::from_iter(shown))
         );
-        let clue = first.rsplit('.').next().unwrap_or_default();
-        let remark = Remark::new(&classes::UNEVALUATED_RESTRICTION, clue, text);
-        gaps.push(remark.at(std::slice::from_ref(&document.section)));
+        report(first.rsplit('.').next().unwrap_or_default(), text);
     }
     gaps
 }

@@ -2,6 +2,8 @@
 
 use super::documents::Document;
 use super::workloads::template;
+use crate::words;
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::World;
 use vitrine_kubernetes::manifest::fields::{items, kind, labels, name, number, text};
 use vitrine_kubernetes::manifest::{Labels, Selector, Template, Value};
@@ -102,7 +104,7 @@ pub(super) fn has_plugin_policies(all: &[Document]) -> bool {
 
 /// A NetworkPolicy that blocks a connection.
 pub(super) struct Block<'a> {
-    pub policy: &'a str,
+    pub policy: &'a Value,
     /// The field that lacks a rule: `ingress` or `egress`.
     pub rules: &'static str,
     /// It blocks the DNS lookup, and not the connection itself.
@@ -112,19 +114,38 @@ pub(super) struct Block<'a> {
 }
 
 impl Block<'_> {
+    /// Returns the policy's name for a message. Each namespace often has a policy of the same name.
+    pub fn policy_name(&self) -> String {
+        match namespace(self.policy) {
+            "" => format!("`{}`", name(self.policy)),
+            namespace => format!("`{}` in the namespace `{namespace}`", name(self.policy)),
+        }
+    }
+
     /// Returns what to tell the user if the block depends on a field that cannot be evaluated.
     pub fn doubt(&self) -> Option<String> {
-        let Block { policy, rules, .. } = self;
+        let (policy, rules) = (self.policy_name(), self.rules);
         let advice = match self.undecided_field? {
             IP_BLOCK => "Pods' addresses are unknown, so select the pods by their labels",
             _ => "Set `metadata.namespace` of the workloads, and add the Namespace objects with their labels",
         };
         Some(format!(
-            "the NetworkPolicy `{policy}` allows that only if the `{}` of an `{rules}` rule matches, which these files do \
+            "the NetworkPolicy {policy} allows that only if the `{}` of an `{rules}` rule matches, which these files do \
              not show. {advice}.",
             self.undecided_field?
         ))
     }
+}
+
+/// Returns a sentence with all the rules that a connection certainly lacks.
+pub(super) fn missing_rules(blocks: &[Block<'_>]) -> String {
+    let certain = Vec::from_iter(blocks.iter().filter(|it| it.undecided_field.is_none()));
+    let rule = |block: &&Block<'_>| {
+        let traffic = if block.is_dns { "UDP port 53" } else { "the connection" };
+        let place = if certain.len() > 1 { format!(" ({})", block.policy_name()) } else { String::new() };
+        format!("an `{}` rule for {traffic}{place}", block.rules)
+    };
+    format!("Add {}.", words::list(&Vec::from_iter(certain.iter().map(rule))))
 }
 
 const IP_BLOCK: &str = "ipBlock";
@@ -191,29 +212,31 @@ fn match_peer(all: &[Document], peer: &Value, pod: &Peer<'_>, other: &Peer<'_>) 
     in_namespace.min(Match::of(Selector::of(&peer["podSelector"]).matches(other.labels)))
 }
 
-/// Returns the first policy that blocks a connection: the target's ingress, the source's egress, or the
-/// source's DNS lookup if it needs one. A certain block comes before an undecided one.
-pub(super) fn find_block<'a>(
+/// Returns the policies that block a connection: at the target's ingress, the source's egress, and the
+/// source's DNS lookup if it needs one. Certain blocks come before undecided ones.
+pub(super) fn find_blocks<'a>(
     all: &'a [Document],
     source: &Peer<'_>,
     target: &Peer<'_>,
     port: &TargetPort<'_>,
     needs_dns: bool,
-) -> Option<Block<'a>> {
+) -> Vec<Block<'a>> {
     let dns = dns_blocking_policy(all, source).filter(|_| needs_dns);
     let blocks = [
         blocking_policy(all, &INGRESS, target, source, port),
         blocking_policy(all, &EGRESS, source, target, port),
         dns.map(|policy| Block { policy, rules: EGRESS.rules, is_dns: true, undecided_field: None }),
     ];
-    blocks.into_iter().flatten().min_by_key(|block| block.undecided_field.is_some())
+    let mut blocks = Vec::from_iter(blocks.into_iter().flatten());
+    blocks.order_by_key(|block| block.undecided_field.is_some());
+    blocks
 }
 
-/// Returns the name of a NetworkPolicy that keeps a pod from reaching the cluster's DNS servers.
+/// Returns a NetworkPolicy that keeps a pod from reaching the cluster's DNS servers.
 ///
 /// Their labels and addresses vary between clusters. So any rule counts that allows a DNS port, and may include their
 /// namespace.
-fn dns_blocking_policy<'a>(all: &'a [Document], pod: &Peer<'_>) -> Option<&'a str> {
+fn dns_blocking_policy<'a>(all: &'a [Document], pod: &Peer<'_>) -> Option<&'a Value> {
     let may_be_dns_server = |peer: &Value| match &peer[NAMESPACE_SELECTOR] {
         Value::Null => peer[IP_BLOCK].is_object() || DNS_NAMESPACES.contains(&pod.namespace),
         selector => DNS_NAMESPACES.iter().any(|it| match_namespace(all, selector, it) != Match::No),
@@ -232,7 +255,7 @@ fn dns_blocking_policy<'a>(all: &'a [Document], pod: &Peer<'_>) -> Option<&'a st
 
     let policies = isolating_policies(all, &EGRESS, pod);
     let is_allowed = policies.iter().flat_map(|it| items(&it["spec"]["egress"])).any(allows);
-    policies.first().filter(|_| !is_allowed).map(|it| name(it))
+    policies.first().copied().filter(|_| !is_allowed)
 }
 
 /// Returns a NetworkPolicy that isolates a pod, unless any policy allows its connection with `other`
@@ -257,7 +280,7 @@ fn blocking_policy<'a>(
 
     // Among equals, the first policy is named.
     let policies = isolating_policies(all, direction, pod).into_iter().rev();
-    let (best, policy) = policies.map(|it| (match_policy(it), name(it))).max_by_key(|it| it.0)?;
+    let (best, policy) = policies.map(|it| (match_policy(it), it)).max_by_key(|it| it.0)?;
     let undecided_field = match best {
         Match::Yes => return None,
         Match::Undecided(field) => Some(field),
