@@ -268,7 +268,8 @@ impl<'a> Inquiry<'a> {
                 format!("had its {to_path} replaced by {path} of {}", self.name(*node))
             }
             End::Uploaded { path } => format!("had its {path} replaced by an upload"),
-            End::Deleted { path } => format!("had its {path} deleted"),
+            // The file may still exist elsewhere, as after `mv` or a change of volumes.
+            End::Deleted { path } => format!("lost its {path}"),
             End::Removed => "was removed".into(),
             End::Flipped => "had bits flipped on its disk".into(),
             End::Conf => "got a redis.conf that reads other files".into(),
