@@ -113,6 +113,19 @@ impl<'a> Loader<'a> {
         Ok(())
     }
 
+    /// Sets the project's name to the last `name` in its files, which Compose resolves before anything else.
+    pub fn read_name(&mut self, files: &[&InputFile], variables: &mut Variables) {
+        // `add` reports the mistakes in these files.
+        let roots =
+            files.iter().flat_map(|file| documents(file, &mut Rejections::default()).unwrap_or_default());
+        let Some(root) = roots.rev().find(|root| root.has("name")) else { return };
+
+        // The folder's name is only a fallback, so `${COMPOSE_PROJECT_NAME:-shop}` must not find it.
+        variables.project_name.clear();
+        variables.project_name = project_name(&variables.fill(root.get("name").text()));
+        variables.report("name", &mut self.rejections);
+    }
+
     /// Merges a file, whose paths start at `folder`, into `root`.
     ///
     /// # Errors
@@ -162,10 +175,6 @@ impl<'a> Loader<'a> {
         let mut all = documents(file, &mut self.rejections)?;
         for root in &mut all {
             self.charge_size(FILE_SIZE + root.size())?;
-            if self.including.len() == 1 && root.has("name") {
-                variables.project_name = project_name(&variables.fill(root.get("name").text()));
-                variables.report("name", &mut self.rejections);
-            }
             for (section, value) in root.entries_mut() {
                 if section == "services" {
                     for (name, service) in value.entries_mut() {

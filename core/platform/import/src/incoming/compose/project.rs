@@ -165,6 +165,7 @@ impl Project {
             }
         }
 
+        loader.read_name(&compose_files, &mut variables);
         let mut root = Yaml::Null;
         for next in compose_files {
             let name = |it| if next.path() == file.path() { it } else { named(next, &it) };

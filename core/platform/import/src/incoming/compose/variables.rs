@@ -83,7 +83,8 @@ impl Variables {
     /// The value of a variable.
     pub fn get(&self, name: &str) -> Option<&str> {
         let project = Some(&self.project_name).filter(|it| name == "COMPOSE_PROJECT_NAME" && !it.is_empty());
-        self.values.get(name).or(project).map(String::as_str)
+        let value = self.values.get(name).filter(|it| !it.is_empty() || project.is_none());
+        value.or(project).map(String::as_str)
     }
 
     /// Substitutes `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`, `${NAME:+other}` and

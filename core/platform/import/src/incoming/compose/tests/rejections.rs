@@ -107,3 +107,23 @@ fn the_name_of_a_project_is_normalized() {
     let servers = with("command: redis-server --dbfilename $COMPOSE_PROJECT_NAME\nname: My.App", &[]);
     assert!(servers.deployment(1).nodes[0].conf.contains("dbfilename myapp"));
 }
+
+/// Docker Compose prints these names with `config`.
+#[test]
+fn the_name_of_a_project_is_resolved_before_its_services() {
+    const DEFAULTED: &str = "name: ${COMPOSE_PROJECT_NAME:-shop}";
+    let overlay = |name: &str| ("compose.override.yaml", format!("{name}\nservices: {{r: {{tty: true}}}}"));
+    let env = |text: &str| (".env", text.to_owned());
+    for (name, (path, text), expected) in [
+        (DEFAULTED, env("OTHER=1"), "shop"),
+        (DEFAULTED, env("COMPOSE_PROJECT_NAME=env"), "env"),
+        (DEFAULTED, env("COMPOSE_PROJECT_NAME="), "shop"),
+        ("name: one", overlay("name: two"), "two"),
+        ("name: one", overlay(DEFAULTED), "shop"),
+    ] {
+        let servers =
+            with(&format!("container_name: ${{COMPOSE_PROJECT_NAME}}-r\n{name}"), &[(path, text.as_str())]);
+        let container_name = servers.deployment(1).nodes[0].container.name.clone();
+        assert_eq!(container_name, Some(format!("{expected}-r")), "{name}, {text}");
+    }
+}
