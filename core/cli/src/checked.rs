@@ -7,7 +7,7 @@
 use crate::files::{Remarks, reworded};
 use serde_json::{Value, json};
 use vitrine_audit::Patch;
-use vitrine_core::sim::model::{Gap, GapImpact, OldModel};
+use vitrine_core::sim::model::{Gap, GapImpact, Gaps, OldModel};
 use vitrine_import::gaps::{Doubt, is_quoted};
 use vitrine_import::outgoing::Secrets;
 use vitrine_report::Verdict;
@@ -77,6 +77,8 @@ pub struct Checked {
     pub(crate) report: Value,
     pub(crate) tests: Vec<Test>,
     pub(crate) remarks: Remarks,
+    /// The input's gaps that cannot have affected this result.
+    pub(crate) irrelevant_gaps: Gaps,
     /// The scenarios that reproduce the findings, each as a file name without an extension, and the text.
     pub(crate) scenarios: Vec<(String, String)>,
     /// The on-call exercises made from the findings, in the same form.
@@ -105,6 +107,7 @@ impl Checked {
             report: Value::Null,
             tests: Vec::new(),
             remarks: Remarks::default(),
+            irrelevant_gaps: Gaps::default(),
             scenarios: Vec::new(),
             incidents: Vec::new(),
             patch: Patch::default(),
@@ -170,7 +173,9 @@ impl Checked {
 
     /// Adds the remarks about the input of anything but an audit. Their gaps can overrule the verdict.
     pub(crate) fn with(mut self, remarks: &Remarks) -> Checked {
-        self.add_remarks(remarks);
+        let remarks =
+            Remarks { gaps: remarks.gaps.clone().without(&self.irrelevant_gaps), ..remarks.clone() };
+        self.add_remarks(&remarks);
         let gaps = &remarks.gaps;
         let Some(doubt) = Doubt::of(gaps, self.verdict) else { return self };
         self.verdict = Verdict::Incomplete;

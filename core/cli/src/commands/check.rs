@@ -140,6 +140,7 @@ impl Running for Runbook {
         // The scenario may be large, so only --scenarios writes it.
         let scenario = std::mem::take(&mut report.scenario);
         checked.report = serde_json::to_value(&report).unwrap_or_default();
+        checked.irrelevant_gaps = self.check.irrelevant_gaps();
         checked.remarks.notes = options_for_inputs(&report);
         checked.scenarios.push((format!("runbook-{}", file_name(name)), scenario));
         Some(checked)

@@ -113,3 +113,30 @@ fn a_new_volume_is_shown_under_its_top_level_key() {
         vitrine(repository(&[("compose.yaml", &text)]), "audit --seeds 1").expect(1, expected);
     }
 }
+
+#[test]
+fn a_gap_about_rollouts_counts_only_for_a_runbook_that_replaces_the_pod() {
+    let claim = "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: disk}\n\
+                 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}\n";
+    let server = "{name: db, image: 'redis:7.2', volumeMounts: [{name: disk, mountPath: /data}]}";
+    let manifest = claim.to_owned()
+        + &deployment("db", server, "{name: disk, persistentVolumeClaim: {claimName: disk}}");
+
+    for (steps, status, words) in [
+        ("kubectl exec deploy/db -- redis-cli SAVE", 0, "PASSED"),
+        ("kubectl rollout restart deploy/db", 2, "In a rollout"),
+        ("kubectl delete pod --all", 2, "In a rollout"),
+    ] {
+        let script = format!(":workload load stop\n{steps}\n");
+        let files = repository(&[("redis.yaml", &manifest), ("run.sh", &script)]);
+        vitrine(&files, "check run.sh --on redis.yaml --runs 1 --no-audit --goal none").expect(status, words);
+    }
+}
+
+#[test]
+fn the_folder_does_not_replace_the_default_in_a_project_name() {
+    let compose = "name: ${COMPOSE_PROJECT_NAME:-shop}\nservices:\n  db:\n    image: redis:7.2\n    \
+                   container_name: ${COMPOSE_PROJECT_NAME:-shop}-kv\n";
+    let files = repository(&[("compose.yaml", compose), ("run.sh", "docker exec shop-kv redis-cli PING\n")]);
+    vitrine(&files, "check run.sh --on compose.yaml --runs 1 --no-audit").expect(0, "PASSED");
+}

@@ -108,7 +108,7 @@ causes! {
     IdleTimeout: Error, "idle-timeout", "master-replica", "Replication times out while idle";
     NoRecovery: Error, "no-recovery", "master-replica", "Redundancy does not return";
     UnexplainedOutage: Error, "unexplained-outage", "application", "Writes fail for an unknown reason";
-    UnexplainedLoss: Error, "unexplained-loss", "lost-in-failover", "Data is lost for another reason";
+    UnexplainedLoss: Error, "unexplained-loss", "lost-in-failover", "A failure loses data";
     MaxOutage: Limit, "max-outage", "failover", "An outage exceeds your limit";
     MaxLost: Limit, "max-lost", "lost-in-failover", "More writes are lost than your limit allows";
     Failover: Note, "failover", "failover", "A failover interrupts writes";

@@ -2,12 +2,15 @@
 
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::model::{Container, Mount};
+use vitrine_import::incoming::NetworkNamespace;
 use vitrine_report::NodeId;
 
 #[derive(Default)]
 pub struct Containers {
     /// What `docker run` has created, by node.
     pub created: OrdMap<NodeId, Container>,
+    /// The networks of those containers; `None` for one that shares an unknown network.
+    pub networks: OrdMap<NodeId, Option<NetworkNamespace>>,
     pub removed: OrdSet<NodeId>,
     /// The containers that were created with `--rm`.
     pub ephemeral: OrdSet<NodeId>,

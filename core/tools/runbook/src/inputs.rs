@@ -131,7 +131,7 @@ impl ScriptInputs {
 }
 
 /// Returns the variables that a command sets, except for defaults such as `A=${A:-1}`.
-fn assigned_by(command: &Command) -> Vec<String> {
+pub fn assigned_by(command: &Command) -> Vec<String> {
     match &command.kind {
         Kind::For { name, .. } => vec![name.clone()],
         Kind::Simple { assignments, .. } => {

@@ -223,6 +223,8 @@ pub struct Journal {
     pub reads: Vec<FileRead>,
     pub downloads: Vec<DownloadedDump>,
     pub copies: Vec<StoredCopy>,
+    /// When a command last copied a server's data, or may have.
+    pub last_copy_us: u64,
     /// The runbook has written something else under the name of a dump.
     pub has_false_dump: bool,
 

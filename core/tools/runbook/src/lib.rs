@@ -61,6 +61,7 @@ pub use verdict::qualify;
 use audit::Conclusion;
 use rehearsal::Control;
 use std::rc::Rc;
+use vitrine_core::sim::model::Gaps;
 use vitrine_core::sim::world::World;
 use vitrine_experiment::task::Task;
 use vitrine_import::incoming::Originals;
@@ -105,7 +106,14 @@ impl Check {
         }
         let runbook = read::read(text, &inputs)?;
         let inputs = Inputs { pace: inputs.pace.or(Some(Pace::of(text))), ..inputs };
-        let control = Rc::new(Control { originals: Rc::new(originals), ..Control::default() });
+        let gaps = world.manifest().into_iter().flat_map(|it| it.gap_sites.iter().zip(&it.gaps));
+        let dormant =
+            gaps.filter(|(site, _)| site.needs_new_pod).map(|(site, gap)| (site.name.clone(), gap.clone()));
+        let control = Rc::new(Control {
+            originals: Rc::new(originals),
+            dormant_gaps: Vec::from_iter(dormant).into(),
+            ..Control::default()
+        });
         let run = runs::check(world.clone(), Rc::new(runbook), Rc::new(inputs), control.clone());
         Ok(Check { run: Some(Task::new(run)), auditing: None, control })
     }
@@ -132,6 +140,13 @@ impl Check {
         let audits = Task::new(audit::review(history, self.control.clone()));
         self.auditing = Some(Auditing { report, audits });
         None
+    }
+
+    /// Returns the setup's gaps that cannot have affected the finished check, because no run did what they are
+    /// about.
+    #[doc(hidden)]
+    pub fn irrelevant_gaps(&self) -> Gaps {
+        self.control.dormant_gaps.borrow().iter().map(|(_, gap)| gap.clone()).collect()
     }
 
     /// Stops the check early. The report follows, and covers the lines that have run.

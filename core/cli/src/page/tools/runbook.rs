@@ -21,7 +21,7 @@ pub fn start(world: &World, originals: Originals, text: &str, inputs: Inputs) ->
 impl RunbookCheck for WorldCheck {
     fn poll(&mut self) -> Option<Report> {
         let mut report = self.check.poll()?;
-        vitrine_runbook::qualify(&mut report, &self.gaps);
+        vitrine_runbook::qualify(&mut report, &self.gaps.clone().without(&self.check.irrelevant_gaps()));
         Some(report)
     }
 

@@ -95,7 +95,7 @@ pub use keys::KeySet;
 pub(crate) use nodes_conf::owned_slots;
 pub use note::{ArchiveProblem, Note, Problem};
 pub use offer::{Offer, PageFile, SAVED_CLUSTER_LEN_MAX};
-pub use originals::{Definition, Environment, OpenedProject, Originals, RedefinitionError};
+pub use originals::{Definition, Environment, NetworkNamespace, OpenedProject, Originals, RedefinitionError};
 pub use pasted::collect;
 pub use recognise::{is_leftover, recognise};
 pub use servers::{Missing, Role, SampleValue, Server, Servers};

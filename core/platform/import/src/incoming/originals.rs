@@ -17,8 +17,19 @@ use vitrine_core::sim::model::NodeSpec;
 pub struct Originals {
     /// The name and the text of each node's configuration file, by the node's name.
     confs: OrdMap<String, (String, String)>,
+    /// The network of each node's container, by the node's name.
+    networks: OrdMap<String, NetworkNamespace>,
     /// Their Compose project, if they have one.
     pub project: Option<OpenedProject>,
+}
+
+/// The network of a container. Containers with the same one reach each other at `localhost`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NetworkNamespace {
+    /// That of Docker's host.
+    Host,
+    /// That of a container, which this address or name identifies.
+    Container(String),
 }
 
 /// A Compose project, which can be imported again with other variables.
@@ -78,8 +89,16 @@ impl Originals {
                 &[&node.from].into_iter().chain(&node.read).find_map(|path| confs.get(&path[..]))?.file;
             Some((node.name.clone(), (file_name(file.path()).to_owned(), file.text().ok()?)))
         };
+        let network_of = |node: &Server| {
+            let network = match node.container.as_ref()?.is_isolated {
+                true => NetworkNamespace::Container(node.machine.clone()),
+                false => NetworkNamespace::Host,
+            };
+            Some((node.name.clone(), network))
+        };
         Originals {
             confs: servers.nodes.iter().filter_map(conf_of).collect(),
+            networks: servers.nodes.iter().filter_map(network_of).collect(),
             project: OpenedProject::of(incoming, servers),
         }
     }
@@ -87,6 +106,11 @@ impl Originals {
     /// Returns the name and the text of a node's configuration file.
     pub fn conf(&self, node: &str) -> Option<(&str, &str)> {
         self.confs.get(node).map(|(name, text)| (&name[..], &text[..]))
+    }
+
+    /// Returns the network of a node's container, if the files describe one.
+    pub fn network(&self, node: &str) -> Option<&NetworkNamespace> {
+        self.networks.get(node)
     }
 }
 

@@ -29,12 +29,14 @@ pub struct Site {
     pub name: String,
     /// A key or a value on the line.
     pub word: String,
+    /// The gap has an effect only when a pod of this workload is replaced.
+    pub needs_new_pod: bool,
 }
 
 impl Site {
     /// Returns the site of a word in an object.
     pub fn of(object: &Value, word: &str) -> Site {
-        Site { kind: kind(object).into(), name: name(object).into(), word: word.into() }
+        Site { kind: kind(object).into(), name: name(object).into(), word: word.into(), needs_new_pod: false }
     }
 
     /// Returns the site of the last key in a path such as `spec.ports[0]`.
@@ -239,7 +241,7 @@ impl Manifest {
             let text = format!(
                 "In a rollout, the {workload_label} starts its new pod while the old one has the {resource}. That is not simulated. Use `strategy: {{type: Recreate}}`."
             );
-            self.add_gap(class, Site::of(object, field), Gap::omitted(text));
+            self.add_gap(class, Site { needs_new_pod: true, ..Site::of(object, field) }, Gap::omitted(text));
         };
         if surges && template.volumes.iter().any(|it| matches!(it.source, Source::Claim(_))) {
             note_overlap(&classes::SHARED_CLAIM, "claimName", "claim");

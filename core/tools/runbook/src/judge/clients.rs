@@ -9,7 +9,9 @@
 
 use super::advice;
 use super::logins::REFUSALS;
-use crate::observed::Promotion;
+use crate::findings::finding;
+use crate::observed::node_state::NodeState;
+use crate::observed::{LastingHarm, Promotion};
 use crate::rehearsal::Rehearsal;
 use crate::variation::PEAK;
 use crate::words::{count, time};
@@ -19,8 +21,8 @@ use vitrine_core::sim::language::{Command, TimeCommand, parse_line};
 use vitrine_core::sim::ledger::CauseKind;
 use vitrine_core::sim::workload::STOPPED;
 use vitrine_core::sim::workload::history::OpOutcome;
-use vitrine_report::runbook::{GoalKind, LONG_WAIT_US, LineNumber, Topic};
-use vitrine_report::{Level, SECOND_US};
+use vitrine_report::runbook::{Finding, GoalKind, LONG_WAIT_US, LineNumber, Topic};
+use vitrine_report::{Level, NodeId, SECOND_US};
 
 /// Failures that last this long are an outage, which is an error. A planned Sentinel failover is shorter.
 const OUTAGE_US: u64 = 3 * SECOND_US;
@@ -77,14 +79,19 @@ impl Rehearsal {
         Outage::merge(groups.iter().filter(|group| group.is_outage()).collect())
     }
 
+    /// Returns the line that caused an outage.
+    fn line_of_outage(&self, outage: &Outage) -> LineNumber {
+        // An operation that is in flight when a step takes effect began just before it.
+        let sent_us = outage.from_us + outage.longest_wait_us.min(IN_FLIGHT_US);
+        let slow_line = self.slow_line_at(sent_us).filter(|_| outage.longest_wait_us >= LONG_WAIT_US);
+        slow_line.unwrap_or_else(|| self.step_line_at(sent_us))
+    }
+
     /// Returns those outages by the line that caused them.
     fn impacts(&self, is_excused: bool) -> OrdMap<LineNumber, Outage> {
         let mut impacts = OrdMap::<LineNumber, Outage>::new();
         for outage in self.outages(is_excused) {
-            // An operation that is in flight when a step takes effect began just before it.
-            let sent_us = outage.from_us + outage.longest_wait_us.min(IN_FLIGHT_US);
-            let slow_line = self.slow_line_at(sent_us).filter(|_| outage.longest_wait_us >= LONG_WAIT_US);
-            let line = slow_line.unwrap_or_else(|| self.step_line_at(sent_us));
+            let line = self.line_of_outage(&outage);
             if let Some(impact) = impacts.get_mut(&line) {
                 impact.include(outage);
             } else {
@@ -147,6 +154,51 @@ impl Rehearsal {
     /// Returns whether the clients are served again.
     fn has_ended(&self, impact: &Outage) -> bool {
         impact.last_us + SECOND_US <= self.now_us() && !self.masters().is_empty()
+    }
+
+    /// Returns whether a step that is not simulated could be a restore, which needs downtime and discards newer
+    /// writes. Without a stated goal, only the stop of a server suggests one.
+    fn may_restore(&self) -> bool {
+        let has_stopped =
+            |(node, first): (NodeId, &NodeState)| first.is_running() && self.world.node_at(node).is_none();
+        match self.plan.as_ref().filter(|plan| plan.is_stated()) {
+            _ if !self.journal.supplied.is_empty() => true,
+            Some(plan) => plan.kind == GoalKind::Restore,
+            None => self.has_restarted() || (0..).zip(&self.judge.initial).any(has_stopped),
+        }
+    }
+
+    /// Records the harm up to `until_us` that no later step can undo. Outages and losses are reported only at
+    /// the end, when they can no longer be told from the effects of an unsimulated line.
+    pub fn record_lasting_harm(&mut self, until_us: u64) {
+        let may_restore = self.may_restore();
+
+        let mut outages = self.outages(false);
+        outages.retain(|it| it.from_us < until_us);
+        let len_us = |outage: &Outage| outage.len_us().min(until_us - outage.from_us);
+        let total_us: u64 = outages.iter().map(len_us).sum();
+        // A later failover can still justify a pause.
+        let is_paused = |outage: &Outage| outage.from_us < self.judge.pause.end;
+        outages.retain(|it| match self.max_outage_us() {
+            Some(max_us) => total_us > max_us,
+            None => !may_restore && is_outage(it) && len_us(it) >= OUTAGE_US && !is_paused(it),
+        });
+
+        // A later step could load a copy, but that lacks the writes after it.
+        let mut losses = self.world.ledger_counts().map(|summary| summary.losses).unwrap_or_default();
+        losses.retain(|it| {
+            !may_restore && it.cause.at_us <= until_us && it.last_us > self.journal.last_copy_us
+        });
+
+        self.judge.lasting_harm = LastingHarm {
+            outages: outages.iter().map(|it| self.line_of_outage(it)).collect(),
+            losses: losses.iter().map(|it| (it.cause.kind, it.cause.at_us)).collect(),
+        };
+    }
+
+    /// Adds a finding about the clients. If the harm is lasting, no unsimulated line makes it uncertain.
+    fn report_harm(&mut self, finding: Finding, is_lasting: bool) {
+        if is_lasting { self.add_confirmed_finding(finding) } else { self.add_node_finding(None, finding) }
     }
 
     /// Reports the effect on clients as findings.
@@ -218,14 +270,15 @@ impl Rehearsal {
                 }
                 false => &outage_advice,
             };
-            self.add_finding_at(line, level, Topic::Clients, text, advice);
+            let is_lasting = self.judge.lasting_harm.outages.contains(&line);
+            self.report_harm(finding(line, level, Topic::Clients, text, advice), is_lasting);
         }
         self.judge_losses();
     }
 
     /// Reports the acknowledged writes that were lost since the first line, grouped by line and cause.
     fn judge_losses(&mut self) {
-        let mut groups = OrdMap::<_, (u64, String)>::new();
+        let mut groups = OrdMap::<_, (u64, String, bool)>::new();
         let losses = self.world.ledger_counts().map(|summary| summary.losses).unwrap_or_default();
         let start_us = self.start_us;
         for loss in losses.into_iter().filter(|loss| loss.cause.at_us >= start_us) {
@@ -246,11 +299,13 @@ impl Rehearsal {
             let restore = self.world.node_index(&loss.owner).and_then(|node| self.judge.restores.get(&node));
             let is_restore = restore.is_some_and(|&until_us| loss.last_us <= until_us);
             let line = self.step_line_at(if is_replaced { at_us } else { loss.cause.at_us });
-            let (lost, _) = groups.entry((line, loss.cause.kind, is_restore)).or_insert((0, loss.cause.text));
+            let (lost, _, is_lasting) =
+                groups.entry((line, loss.cause.kind, is_restore)).or_insert((0, loss.cause.text, false));
             *lost += loss.count;
+            *is_lasting |= self.judge.lasting_harm.losses.contains(&(loss.cause.kind, loss.cause.at_us));
         }
 
-        for ((line, kind, is_restore), (lost, why)) in groups {
+        for ((line, kind, is_restore), (lost, why, is_lasting)) in groups {
             self.line_report(line).clients.lost += lost;
             let text = format!(
                 "{} lost: {}.",
@@ -265,7 +320,7 @@ impl Rehearsal {
             } else {
                 (Level::Error, advice::on_loss(kind))
             };
-            self.add_finding_at(line, level, Topic::Lost, text, advice);
+            self.report_harm(finding(line, level, Topic::Lost, text, advice), is_lasting);
         }
     }
 

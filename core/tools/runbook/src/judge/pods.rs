@@ -212,6 +212,9 @@ impl Rehearsal {
         if let Some(line) = rollout_line {
             self.resume_step(since_us, line);
         }
+        for (_, owner) in before.iter().filter(|(uid, _)| !self.judge.pods.living.contains_key(uid)) {
+            self.record_stopped_pod(owner);
+        }
 
         for pod in &pods {
             for container in &pod.containers {

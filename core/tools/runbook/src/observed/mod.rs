@@ -26,7 +26,8 @@ use problems::Problem;
 use recovery::Recovery;
 use releases::Releases;
 use saves::Saves;
-use vitrine_collections::OrdMap;
+use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_core::sim::ledger::CauseKind;
 use vitrine_core::sim::model::Gap;
 use vitrine_core::sim::world::World;
 use vitrine_core::version::Version;
@@ -161,6 +162,16 @@ pub struct Judge {
     /// When judging began, in virtual microseconds.
     pub since_us: u64,
     pub recovery: Recovery,
+    pub lasting_harm: LastingHarm,
+}
+
+/// What the clients had suffered before the first unsimulated line, and no later step can undo.
+#[derive(Default)]
+pub struct LastingHarm {
+    /// The lines that had caused an outage.
+    pub outages: OrdSet<LineNumber>,
+    /// The kinds and the times of the events that had lost writes.
+    pub losses: OrdSet<(CauseKind, u64)>,
 }
 
 impl Judge {

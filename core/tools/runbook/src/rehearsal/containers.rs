@@ -1,6 +1,7 @@
 //! Looks up and removes the Docker containers of a `Rehearsal`, which is one run of a runbook.
 
 use super::Rehearsal;
+use crate::words::names;
 use vitrine_core::sim::model::{Container, Op};
 use vitrine_report::NodeId;
 use vitrine_shell::Run;
@@ -19,6 +20,13 @@ impl Rehearsal {
     /// Returns true if the data directory of every node's container is known.
     pub fn knows_containers(&self) -> bool {
         self.containers_where(|it| it.data_dir.is_none()).is_empty()
+    }
+
+    /// Lists the names of the containers for a message, if the user's files describe them all.
+    pub fn container_names(&self) -> Option<String> {
+        let name_of = |node| self.container(node).name.clone().unwrap_or_else(|| self.name(node));
+        let all = Vec::from_iter(self.containers_where(|_| true).into_iter().map(name_of));
+        (self.knows_containers() && !all.is_empty()).then(|| names(&all))
     }
 
     /// Removes the scratch servers (those that the runbook started, for example to test a backup), so that

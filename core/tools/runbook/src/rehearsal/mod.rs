@@ -28,10 +28,10 @@ use crate::snapshots::{History, Snapshots};
 use crate::stand_ins::StandIns;
 use crate::variation::Variation;
 use crate::words::clipped;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
-use vitrine_core::sim::model::Op;
+use vitrine_core::sim::model::{Gap, Op};
 use vitrine_core::sim::recorder::Recorder;
 use vitrine_core::sim::world::World;
 use vitrine_experiment::experiment::{Budget, Experiment, Tool, advance};
@@ -63,6 +63,9 @@ pub struct Control {
     pub secrets: Cell<Secrets>,
     /// The files that the world was imported from.
     pub originals: Rc<Originals>,
+    /// The setup's gaps that matter only once a pod is replaced, with the name of its workload. A run that
+    /// replaces one removes them.
+    pub dormant_gaps: RefCell<Vec<(String, Gap)>>,
 }
 
 /// Replaces the page's recorder, whose output is never read in a copy of the world.
@@ -98,17 +101,12 @@ pub struct Exit {
     pub status: i32,
 }
 
-/// The first line that was not simulated.
-#[derive(Clone, Copy)]
-pub struct FirstGap {
-    pub line: LineNumber,
-    pub findings_before: usize,
-}
-
 /// A finding, with the names that replace `NODE_NAMES` in it.
 pub struct NodeFinding {
     pub finding: Finding,
     pub nodes: Vec<String>,
+    /// No line that was not simulated could have prevented or undone it.
+    pub is_confirmed: bool,
 }
 
 /// One run of a runbook: a copy of the world, and the results collected so far.
@@ -142,7 +140,8 @@ pub struct Rehearsal {
     pub stand_ins: StandIns,
     pub declarations: Declarations,
     pub containers: Containers,
-    pub first_gap: Option<FirstGap>,
+    /// The first line that was not simulated.
+    pub first_gap: Option<LineNumber>,
     /// The line and the status with which the script ended, unless that is 0.
     pub error_exit: Option<Exit>,
     /// What the report must not show.
@@ -379,7 +378,16 @@ impl Rehearsal {
         } else if self.findings.len() < FINDINGS_MAX
             || self.findings.iter().all(|other| other.finding.level != finding.level)
         {
-            self.findings.push(NodeFinding { finding, nodes: name.into_iter().collect() });
+            let is_confirmed = self.first_gap.is_none();
+            self.findings.push(NodeFinding { finding, nodes: name.into_iter().collect(), is_confirmed });
+        }
+    }
+
+    /// Adds a finding that holds whatever the unsimulated lines do.
+    pub fn add_confirmed_finding(&mut self, finding: Finding) {
+        self.add_node_finding(None, finding.clone());
+        for added in self.findings.iter_mut().filter(|it| it.finding == finding) {
+            added.is_confirmed = true;
         }
     }
 
@@ -391,6 +399,13 @@ impl Rehearsal {
     /// Returns the files that the world was imported from.
     pub fn originals(&self) -> Rc<Originals> {
         self.control.originals.clone()
+    }
+
+    /// Records that a workload's pod is stopping. It gets a successor, unless the workload is scaled to zero.
+    pub fn record_stopped_pod(&self, workload: &str) {
+        if self.world.manifest().and_then(|it| it.workload(workload)).is_none_or(|it| it.replicas > 0) {
+            self.control.dormant_gaps.borrow_mut().retain(|(name, _)| name != workload);
+        }
     }
 
     /// Reports that the current line cannot be checked, unless the user has declared it unrelated.
@@ -413,7 +428,12 @@ impl Rehearsal {
 
     /// Records that the simulation may differ from a real run from now on.
     pub fn begin_gap(&mut self, line: LineNumber) {
-        self.first_gap.get_or_insert(FirstGap { line, findings_before: self.findings.len() });
+        if self.first_gap.is_none() {
+            self.first_gap = Some(line);
+            // The line may have run in part before it turned out to be a gap.
+            let began_us = self.lines.get(&line).map_or(self.now_us(), |it| self.start_us + it.at_us);
+            self.record_lasting_harm(began_us);
+        }
     }
 
     /// Reports why the check ends before the runbook does. An empty `why` means that a finding already

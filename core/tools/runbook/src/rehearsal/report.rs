@@ -3,7 +3,7 @@
 //! The scenario lets the user replay the run. A `Need` is an input that the user can supply, and a *gap* is a
 //! line that could not be simulated.
 
-use super::{FINDINGS_MAX, FirstGap, NodeFinding, Rehearsal};
+use super::{FINDINGS_MAX, NodeFinding, Rehearsal};
 use crate::findings::NODE_NAMES;
 use crate::read::Runbook;
 use crate::script::source::SourceLine;
@@ -38,7 +38,7 @@ impl Rehearsal {
             markable.map(|(line, text)| Need::new(NeedKind::Optional, text, *line, !optional.contains(line))),
         );
 
-        let with_node_names = |NodeFinding { finding, nodes }: &NodeFinding| {
+        let with_node_names = |NodeFinding { finding, nodes, .. }: &NodeFinding| {
             let fill_in = |text: &str| text.replace(NODE_NAMES, &names(nodes));
             Finding { text: fill_in(&finding.text), advice: fill_in(&finding.advice), ..finding.clone() }
         };
@@ -74,10 +74,10 @@ impl Rehearsal {
         report
     }
 
-    /// Turns the errors after the first gap into warnings: the missing step might have prevented them.
+    /// Turns the errors after the first gap into warnings: the missing step might have prevented or undone them.
     fn doubt_later_errors(&mut self) {
-        let Some(FirstGap { line, findings_before }) = self.first_gap else { return };
-        let later = self.findings.iter_mut().skip(findings_before).map(|it| &mut it.finding);
+        let Some(line) = self.first_gap else { return };
+        let later = self.findings.iter_mut().filter(|it| !it.is_confirmed).map(|it| &mut it.finding);
         for finding in later.filter(|it| it.level == Level::Error) {
             finding.level = Level::Warning;
             let advice =

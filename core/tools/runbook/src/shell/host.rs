@@ -56,10 +56,15 @@ impl Host for Shell {
         self.files.upgrades.called.clone_from(name);
         self.descend()?;
 
-        let result = match boxed(|| self.simulate(args)).await {
-            Err(Halt::Unclear(why)) => boxed(|| self.run_declared(args, why)).await,
-            other => other,
+        let earlier_copies = self.copy_count();
+        let (result, is_declared) = match boxed(|| self.simulate(args)).await {
+            Err(Halt::Unclear(why)) => (boxed(|| self.run_declared(args, why)).await, true),
+            other => (other, false),
         };
+        // A declared command may be a backup tool.
+        if self.copy_count() > earlier_copies || (is_declared && result.is_ok()) {
+            self.rehearsal.journal.last_copy_us = self.rehearsal.now_us();
+        }
 
         self.depth -= 1;
         result
@@ -238,6 +243,7 @@ impl Host for Shell {
         if let Some(status) = self.declared_status(command, &why) {
             return Ok(status);
         }
+        self.skip_assignments(command);
         self.rehearsal.coverage.record_unsupported(command, self.rehearsal.line);
         Err(why.into())
     }
@@ -342,6 +348,12 @@ impl Shell {
         if let Some(Exit { line, .. }) = self.background.take_if(|_| name != "wait") {
             self.doubt(line, NO_BACKGROUND);
         }
+    }
+
+    /// Returns a number that grows whenever the script copies a server's data.
+    fn copy_count(&self) -> usize {
+        let journal = &self.rehearsal.journal;
+        self.files.copies as usize + journal.reads.len() + journal.transfers.len()
     }
 
     /// Passes a command to an open redis-cli, to a pod's container, or to a simulated program.

@@ -7,14 +7,14 @@
 //! check is incomplete (`Level::Unchecked`) rather than failed.
 
 use super::Shell;
-use crate::inputs::VALUES_MAX;
+use crate::inputs::{VALUES_MAX, assigned_by};
 use crate::rehearsal::Exit;
 use crate::words::clipped;
 use vitrine_core::sim::language::expand;
 use vitrine_report::Level;
 use vitrine_report::runbook::{Need, NeedKind, Pace, Topic};
 use vitrine_shell::options::Options;
-use vitrine_shell::syntax::{Statement, is_name, is_name_char};
+use vitrine_shell::syntax::{Command, Statement, is_name, is_name_char};
 use vitrine_shell::{Builtins, Halt, Run};
 
 /// After this many unanswered prompts, the script is assumed to prompt forever, as a menu does.
@@ -100,7 +100,18 @@ impl Shell {
         place.filter(|_| is_name(name)).map(|_| format!("container {name}"))
     }
 
-    /// Handles a read of an unset variable. Fails unless the script only tests whether it is set.
+    /// Records the variables that a command would have set, had it been simulated.
+    pub(super) fn skip_assignments(&mut self, command: &Command) {
+        let line = self.rehearsal.line;
+        for name in
+            assigned_by(command).into_iter().filter(|it| self.runbook.script_inputs.assigned.contains(it))
+        {
+            self.skipped_assignments.entry(name).or_insert(line);
+        }
+    }
+
+    /// Handles a read of an unset variable. Fails unless the script only tests whether it is set, or it is an
+    /// argument beyond those that the user has supplied.
     pub(super) fn handle_unset_variable(&mut self, name: &str) -> Run<()> {
         let is_argument = name.parse::<usize>().is_ok();
         let is_input = if is_argument {
@@ -109,7 +120,8 @@ impl Shell {
             self.runbook.script_inputs.external.contains(name)
         };
 
-        let missing = !self.asks_whether_set;
+        let is_left_out = is_argument && self.inputs.arguments.is_some() && !self.scope.settings.nounset;
+        let missing = !self.asks_whether_set && !is_left_out;
         match (is_input, is_argument) {
             (true, true) => self.record_need(NeedKind::Arguments, "arguments", missing),
             (true, false) => self.record_need(NeedKind::Variable, name, missing),
@@ -119,17 +131,19 @@ impl Shell {
             return Ok(());
         }
 
-        let why = match self.container_input(name) {
-            Some(input) => self.rehearsal.request_input(format!(
+        let skipped_line = self.skipped_assignments.get(name);
+        let why = match (skipped_line, self.container_input(name)) {
+            (Some(line), _) => format!("`${name}` is not known, because line {line} was not simulated. Fix that line first."),
+            (_, Some(input)) => self.rehearsal.request_input(format!(
                 "`${name}` is not set here, and `{input}` has no value. If the container has this variable, pass `{}`. If not, add `-e {name}`.",
                 self.rehearsal.advise_option(&input, "VALUE")
             )),
-            None if is_argument => format!("`${name}` is not set. Supply the script's arguments."),
-            None if is_input => self.rehearsal.request_input(format!(
+            _ if is_argument => format!("`${name}` is not set. Supply the script's arguments."),
+            _ if is_input => self.rehearsal.request_input(format!(
                 "`${name}` is not set. Supply its value with `{}`, or write `{name}=…` above.",
                 self.rehearsal.advise_option(name, "VALUE")
             )),
-            None => {
+            _ => {
                 format!("`${name}` is not set here. Write `{name}=…` above, or fix the line that sets it.")
             }
         };
@@ -196,6 +210,10 @@ impl Shell {
         // A script may query the servers before it reads its arguments or asks for confirmation.
         let lacks_input = self.rehearsal.coverage.changed.is_empty()
             && (asks(NeedKind::Answer) || (asks(NeedKind::Arguments) && self.inputs.arguments.is_none()));
+        let naming_advice = match self.rehearsal.container_names() {
+            Some(known) => format!("The servers' containers are: {known}. Supply any inputs that it expects."),
+            None => "Open the Compose file with their `container_name`, or use the names of the nodes. Supply any inputs that it expects.".into(),
+        };
 
         let (level, text, advice) = match status {
             0 if rest.is_empty() || self.runbook.outline.is_handler(rest) => return,
@@ -214,7 +232,7 @@ impl Shell {
                 format!(
                     "The script exits here with status {status}, possibly because your containers have other names."
                 ),
-                "Open the Compose file with their `container_name`, or use the names of the nodes. Supply any inputs that it expects.",
+                naming_advice.as_str(),
             ),
             _ if lacks_input || (!has_begun && !self.needs.is_empty()) => {
                 let is_rejected = self.needs.iter().all(|need| need.kind != NeedKind::Answer);

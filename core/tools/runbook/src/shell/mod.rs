@@ -33,6 +33,7 @@ use calls::Calls;
 use std::cell::RefCell;
 use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use vitrine_core::rng::Rng;
 use vitrine_report::runbook::{Inputs, LineNumber, Need, Pace};
 use vitrine_report::{Level, SECOND_US};
@@ -55,6 +56,8 @@ pub struct Shell {
     inputs: Rc<Inputs>,
     /// The inputs that the script has asked for so far.
     needs: Vec<Need>,
+    /// The variables whose assignments were not simulated, each with the first such line.
+    skipped_assignments: OrdMap<String, LineNumber>,
     state: State<Place>,
     /// The scopes suspended by interactive logins, such as `ssh HOST` without a command. `exit` restores the
     /// last one.
@@ -132,6 +135,7 @@ impl Shell {
             needs: runbook.script_inputs.optional.clone(),
             runbook,
             inputs,
+            skipped_assignments: OrdMap::new(),
             state: State::new(Scope::new()),
             login_scopes: Vec::new(),
             connections: Connections::default(),

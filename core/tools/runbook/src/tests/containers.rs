@@ -148,3 +148,12 @@ fn an_edit_of_a_shared_file_is_unchecked() {
         "the same file",
     );
 }
+
+#[test]
+fn a_message_about_an_unknown_container_lists_those_of_the_open_project() {
+    let world = compose_world("container_name: other_kv");
+    for text in [GUARDED, "docker restart shop_kv"] {
+        let report = check_on(&world, text, &[]).to_string();
+        assert!(report.contains("other_kv") && !report.contains("Open the"), "{report}");
+    }
+}

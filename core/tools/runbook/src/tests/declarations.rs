@@ -143,3 +143,50 @@ fn an_unrelated_line_skips_no_command_to_a_server() {
         );
     }
 }
+
+#[test]
+fn harm_that_no_later_step_can_undo_fails_despite_an_unsimulated_line() {
+    const WIPE: &str = "systemctl stop redis; rm /data/dump.rdb; systemctl start redis";
+    const MOVE: &str = "systemctl stop redis; mv /data/dump.rdb /backup/; systemctl start redis";
+    const OUTAGE: &str = "systemctl stop redis; sleep 10";
+    let maintenance = Some("maintenance");
+
+    let world = world(ONE);
+    for (steps, goal, error) in [
+        (WIPE, maintenance, Some(Topic::Lost)),
+        (OUTAGE, maintenance, Some(Topic::Clients)),
+        // The skipped step could bring the copy back, start the server in time, or reload the keys.
+        (MOVE, maintenance, None),
+        ("systemctl stop redis", maintenance, None),
+        ("redis-cli -h A1 flushall", maintenance, None),
+        // It could also be a restore, which needs downtime and discards newer writes.
+        (WIPE, Some("restore"), None),
+        (WIPE, None, None),
+        (OUTAGE, None, None),
+    ] {
+        let inputs = Inputs { goal: goal.map(|it| it.parse().unwrap()), ..single_run(Pace::Script) };
+        let report = finish(Check::new(&world, &format!("{steps}\n./next.sh"), inputs).unwrap());
+        let errors = report.findings.iter().filter(|it| it.level == Level::Error).map(|it| it.topic);
+        assert_eq!(Vec::from_iter(errors), Vec::from_iter(error), "{steps} {goal:?}");
+    }
+}
+
+#[test]
+fn an_outage_counts_against_the_limit_only_up_to_an_unsimulated_line() {
+    for (text, verdict) in [
+        ("systemctl stop redis; sleep 20\n./start.sh", Verdict::Failed),
+        ("systemctl stop redis; sleep 5\n./start.sh\nsleep 20", Verdict::Incomplete),
+        ("systemctl stop redis\nsleep 20 &\nsystemctl start redis", Verdict::Incomplete),
+    ] {
+        assert_eq!(with_variables(ONE, text, &[("max-outage", "10s")]).verdict, verdict, "{text}");
+    }
+}
+
+#[test]
+fn writes_lost_in_a_failover_fail_despite_a_later_unsimulated_line() {
+    let text = "redis-cli -h A1 --rdb /backup/a.rdb\nredis-cli -h A2 replicaof no one\nsleep 1\n\
+                redis-cli -h A1 replicaof $host 7002\nsleep 10\n./notify.sh";
+    let pair = "nodes A1 A2\nconf A2 add \"replicaof 10.0.0.1 7001\"\nrun for 8s";
+    let report = with_variables(pair, text, &[("host", "10.0.0.2")]);
+    assert!(report.findings.iter().any(|it| (it.topic, it.level) == (Topic::Lost, Level::Error)), "{report}");
+}

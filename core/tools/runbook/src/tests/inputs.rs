@@ -151,3 +151,26 @@ fn an_advised_input_does_not_depend_on_the_wording() {
         assert_eq!(report.advises(need), is_advised, "{text}");
     }
 }
+
+#[test]
+fn a_variable_from_an_unsimulated_line_refers_to_that_line() {
+    for first in ["read -p 'Go on? ' REPLY", "read -p 'Go on? '", "REPLY=$(lookup)"] {
+        let report = check_script(ONE, &format!("{first}\n[ \"$REPLY\" = y ] || exit 0"));
+        assert_finding(
+            &report,
+            2,
+            Topic::Unchecked,
+            "`$REPLY` is not known, because line 1 was not simulated",
+        );
+    }
+}
+
+#[test]
+fn an_argument_beyond_those_supplied_is_empty() {
+    let text = "last=$2\n[ \"$last\" = '' ] && redis-cli -h A1 set a 1";
+    assert_eq!(check_script(ONE, text).verdict, Verdict::Incomplete);
+    for arguments in [&[][..], &["one"]] {
+        assert_eq!(with_arguments(text, arguments).verdict, Verdict::Passed);
+        assert!(!with_arguments(&format!("set -u\n{text}"), arguments).ok);
+    }
+}

@@ -20,6 +20,7 @@ mod inherited;
 mod inputs;
 mod kernel;
 mod kubernetes;
+mod localhost;
 mod lockouts;
 mod machines;
 mod passwords;

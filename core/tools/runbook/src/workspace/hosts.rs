@@ -8,6 +8,7 @@
 //! runs, such as after `ssh`, or `None` on the operator's machine. Errors are messages for the user.
 
 use super::kubectl::PodShell;
+use super::localhost::{Listener, listener};
 use crate::rehearsal::Rehearsal;
 use crate::words::{clipped, names};
 use std::rc::Rc;
@@ -67,12 +68,15 @@ fn list_nodes(world: &World) -> String {
 }
 
 fn unknown_place(rehearsal: &Rehearsal, kind: &str, name: &str) -> String {
-    let world = &rehearsal.world;
     rehearsal.note_unknown(name);
+    let remedy = match rehearsal.container_names() {
+        Some(known) => format!("Use the name of a container ({known})"),
+        None => "Open the files of your servers first".to_owned(),
+    };
     format!(
-        "There is no {kind} `{}` here. Open the files of your servers first, or enter which of these it is: {}.",
+        "There is no {kind} `{}` here. {remedy}, or enter which of these it is: {}.",
         clipped(name, 1),
-        list_nodes(world)
+        list_nodes(&rehearsal.world)
     )
 }
 
@@ -181,6 +185,30 @@ impl Place {
     }
 }
 
+/// Returns the container that the script itself runs in, if the user names one with `--var localhost=NAME`.
+pub fn script_container(rehearsal: &Rehearsal) -> Result<Option<Place>, String> {
+    let is_given = rehearsal.stand_ins.given.contains_key("localhost");
+    let name = is_given.then(|| rehearsal.stand_in("localhost", LOCALHOST_HINT)).flatten();
+    name.map(|name| Place::container(rehearsal, name)).transpose()
+}
+
+/// Returns the node that `server` connects to for an address in a command such as `REPLICAOF`. The server
+/// resolves a loopback address in its own container, wherever redis-cli runs.
+pub fn peer_at(
+    rehearsal: &Rehearsal,
+    here: Option<&Place>,
+    server: NodeId,
+    host: &str,
+    port: Option<u16>,
+) -> Option<NodeId> {
+    let local_port = port.filter(|_| is_loopback(host) && rehearsal.container(server).data_dir.is_some());
+    match local_port.map(|port| listener(rehearsal, server, port)) {
+        Some(Listener::Node(node)) => Some(node),
+        Some(Listener::Nobody) => None,
+        Some(Listener::Unknown) | None => node_at(rehearsal, here, Some(host), port).ok(),
+    }
+}
+
 /// Returns the node that redis-cli connects to from `here` with these `-h` and `-p` options.
 pub fn node_at(
     rehearsal: &Rehearsal,
@@ -194,12 +222,8 @@ pub fn node_at(
 
     let everywhere = Place::named(rehearsal, "localhost")?;
 
-    // With `--var localhost=NAME`, the user says that the script runs in that container.
-    let has_localhost_stand_in =
-        here.is_none() && is_loopback(host) && rehearsal.stand_ins.given.contains_key("localhost");
     let script_container =
-        if has_localhost_stand_in { rehearsal.stand_in("localhost", LOCALHOST_HINT) } else { None };
-    let script_container = script_container.map(|name| Place::container(rehearsal, name)).transpose()?;
+        if here.is_none() && is_loopback(host) { script_container(rehearsal)? } else { None };
     let here = here.or(script_container.as_ref());
     let place =
         if is_loopback(host) { here.unwrap_or(&everywhere).clone() } else { Place::named(rehearsal, host)? };

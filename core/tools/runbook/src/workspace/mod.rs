@@ -6,5 +6,6 @@ pub mod connections;
 pub mod files;
 pub mod hosts;
 pub mod kubectl;
+pub mod localhost;
 pub mod location;
 pub mod upgrades;

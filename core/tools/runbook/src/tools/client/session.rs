@@ -15,7 +15,7 @@ use crate::script::effect::changes_server;
 use crate::shell::{Shell, TIMED_OUT};
 use crate::words::{clipped, time};
 use crate::workspace::connections::{Owner, Session, Terminal};
-use crate::workspace::hosts::{is_loopback, node_at};
+use crate::workspace::hosts::{is_loopback, node_at, peer_at};
 use vitrine_core::resp::Value;
 use vitrine_core::sim::language::{expand, quote};
 use vitrine_core::sim::model::Op;
@@ -170,7 +170,7 @@ impl Shell {
 
     /// Translates the host in a command such as `REPLICAOF HOST PORT` into a simulated address, if it is a
     /// loopback address or a name that the user has mapped to a node.
-    fn with_addresses(&self, args: &[String], words: &[&str]) -> Vec<String> {
+    fn with_addresses(&self, server: NodeId, args: &[String], words: &[&str]) -> Vec<String> {
         let mut args = args.to_vec();
         let host_index = match words {
             ["replicaof" | "slaveof" | "migrate", ..] => 1,
@@ -183,8 +183,8 @@ impl Shell {
             && (is_loopback(host)
                 || (self.rehearsal.stand_ins.given.contains_key(host)
                     && (words[0] != "cluster" || host.parse::<std::net::IpAddr>().is_ok())))
-            && let Ok(node) =
-                node_at(&self.rehearsal, self.scope.place.as_ref(), Some(host), port.parse().ok())
+            && let Some(node) =
+                peer_at(&self.rehearsal, self.scope.place.as_ref(), server, host, port.parse().ok())
             && let Some(entry) = self.rehearsal.world.node_entry(node)
         {
             *host = entry.ip;
@@ -216,7 +216,7 @@ impl Shell {
             return Err(never_returns(&args[0]));
         }
 
-        let args = self.with_addresses(args, &words);
+        let args = self.with_addresses(session.node, args, &words);
         session.tests_login = self.tests_login(&words);
         if session.tests_login {
             self.record_login_test(session, &args);

@@ -272,6 +272,7 @@ impl Shell {
         self.rehearsal.containers.ephemeral.remove(&node);
         self.rehearsal.containers.ephemeral.extend(options.has("rm").then_some(node));
         self.rehearsal.containers.created.insert(node, spec.container);
+        crate::workspace::localhost::join_network(&mut self.rehearsal, node, options.value("network net"));
         self.rehearsal.containers.removed.remove(&node);
         self.install_release(&[node], release)?;
         Ok(Ok(node))

@@ -6,7 +6,8 @@
 
 use crate::shell::{Shell, TIMED_OUT};
 use crate::words::{clipped, names};
-use crate::workspace::hosts::{DEFAULT_PORT, is_loopback, node_at};
+use crate::workspace::hosts::{DEFAULT_PORT, is_loopback, node_at, script_container};
+use crate::workspace::localhost::{Listener, listener};
 use std::net::IpAddr;
 use vitrine_core::cost::Fix;
 use vitrine_core::host::resolver::{LookupError, TIMEOUT_US};
@@ -89,6 +90,51 @@ impl Shell {
         Ok(cached.filter(|old| meant.and_then(|node| world.node_entry(node)).is_some_and(|it| it.ip != *old)))
     }
 
+    /// Routes a connection to a loopback address inside a Docker container. Returns `None` for any other.
+    fn route_in_container(&mut self, host: Option<&str>, port: Option<u16>) -> Run<Option<Route>> {
+        let host = host.unwrap_or("127.0.0.1");
+        let run = &self.rehearsal;
+        if !is_loopback(host) || run.world.has_pods() {
+            return Ok(None);
+        }
+        let place = self.scope.place.clone().map_or_else(|| script_container(run), |it| Ok(Some(it)))?;
+        let Some(place) = place.filter(|it| it.is_container) else { return Ok(None) };
+
+        let own = place.nodes[0];
+        let name = run.name(own);
+        let target_port = port.unwrap_or(DEFAULT_PORT);
+        match listener(run, own, target_port) {
+            Listener::Node(node) => Ok(Some(Route::Node(node))),
+            // Without a Compose file, neither the real containers nor their ports are known.
+            _ if run.container(own).data_dir.is_none() => {
+                let node = node_at(run, Some(&place), Some(host), port)?;
+                if !place.nodes.contains(&node) {
+                    let text = "The check assumes that the containers share a network, so that `localhost` leads from one to another.";
+                    self.assume(text, "To check that, open your Compose file.");
+                }
+                Ok(Some(Route::Node(node)))
+            }
+            Listener::Unknown => Err(format!(
+                "It is not known whether {name} shares its network with a server on port {target_port}. Open the Compose file again."
+            )
+            .into()),
+            Listener::Nobody => {
+                let own_port = run.world.node_entry(own).map_or(DEFAULT_PORT, |entry| entry.port);
+                let advice = format!(
+                    "Inside {name}, `localhost` is that container, whose server listens on port {own_port}. For another container, write `-h NAME`."
+                );
+                // The import leaves out TLS ports and proxies, which may be behind a port that no server has.
+                let is_redis_port = target_port == DEFAULT_PORT
+                    || run.world.present_nodes().find(|entry| entry.port == target_port).is_some()
+                    || !run.containers_where(|it| it.published.contains(&target_port)).is_empty();
+                if !is_redis_port || self.mentions("--tls") {
+                    return Err(format!("No simulated server listens on port {target_port} here. {advice}").into());
+                }
+                self.fail_to_connect(host, target_port, REFUSED, &advice).map(Some)
+            }
+        }
+    }
+
     /// Resolves a host to its endpoints, and picks one on which a server listens.
     fn route_without_faults(
         &mut self,
@@ -96,14 +142,17 @@ impl Shell {
         port: Option<u16>,
         needs_peers: bool,
     ) -> Run<Route> {
+        self.refuse_helpers_localhost(host.unwrap_or("127.0.0.1"))?;
+        if let Some(route) = self.route_in_container(host, port)? {
+            return Ok(route);
+        }
+
         let world = &self.rehearsal.world;
         let route_by_name =
             || node_at(&self.rehearsal, self.scope.place.as_ref(), host, port).map(Route::Node);
         let shell = self.pod_shell();
         let name = host.unwrap_or("127.0.0.1");
         let target_port = port.unwrap_or(DEFAULT_PORT);
-
-        self.refuse_helpers_localhost(name)?;
 
         // Outside of a pod, a node's name is the simulator's way to address it.
         if !world.has_pods() || (shell.is_none() && world.node_index(name).is_some()) {
