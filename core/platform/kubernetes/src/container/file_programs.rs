@@ -204,9 +204,7 @@ impl FileSystem for ContainerFiles<'_> {
     fn enter(&mut self, folder: &str) -> Run<()> {
         let folder = self.process.absolute(folder);
         let previous = std::mem::replace(&mut self.process.scope.folder, folder);
-        if self.process.follows_gnu() {
-            self.process.scope.export("OLDPWD", &previous);
-        }
+        self.process.scope.export("OLDPWD", &previous);
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 //! recording, so the programs keep their options and their messages there.
 
 use super::file_programs::ContainerFiles;
+use super::process::Process;
 use super::programs::is_among;
 use vitrine_shell::Run;
 use vitrine_shell::errno::{NOT_DIRECTORY, NOT_FOUND};
@@ -64,6 +65,18 @@ fn ls(files: &mut ContainerFiles<'_>, options: &Options<'_>) -> Run {
     Ok(status)
 }
 
+/// Enters the last argument, whatever the others are.
+pub fn cd(process: &mut Process, args: &[String], home: &str) -> Run {
+    let folder = process.absolute(args.last().map_or(home, String::as_str));
+    if !process.is_folder(&folder) {
+        process.doubt_absence(&folder);
+        return process
+            .shell_error(&format!("cd: {}: {NOT_FOUND}", args.first().map_or("", String::as_str)), 1);
+    }
+    process.scope.folder = folder;
+    Ok(0)
+}
+
 /// Returns whether an empty path means the working directory.
 pub fn takes_empty_path(files: &ContainerFiles<'_>) -> bool {
     !files.process.follows_gnu() && is_among("find ls", files.program)
@@ -74,7 +87,6 @@ pub fn report(files: &mut ContainerFiles<'_>, error: &FileError<'_>) -> Run {
     let FileError { program, path, problem } = *error;
     let why = match (program, problem) {
         ("ls", _) => return files.process.print_error(&error.to_string(), error.status()),
-        ("cd", _) => return files.process.shell_error(&format!("cd: {path}: {NOT_FOUND}"), 1),
         ("rm", _) if path.is_empty() => return Ok(0),
         ("cp" | "mv" | "install", Problem::NoOperand) => {
             return files.process.print_error(&format!("{program}: missing file operand"), 1);

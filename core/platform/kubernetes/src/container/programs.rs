@@ -9,7 +9,7 @@ use super::file_programs::{ContainerFiles, FILE_PROGRAMS};
 use super::network::NETWORK_PROGRAMS;
 use super::process::Process;
 use super::scripts::WRAPPERS;
-use super::{Access, Request, Task};
+use super::{Access, Request, Task, model_4};
 use crate::image::SHELLS;
 use crate::path::file_name;
 use std::pin::Pin;
@@ -124,11 +124,10 @@ impl Process {
             "." | "source" => boxed(|| self.source(args)).await,
             "cd" => {
                 let home = self.scope.environment("HOME").unwrap_or_default();
-                let path = if self.follows_gnu() {
-                    cd_operand(self, args, &home)?
-                } else {
-                    args.last().cloned().unwrap_or(home)
-                };
+                if !self.follows_gnu() {
+                    return model_4::cd(self, args, &home);
+                }
+                let path = cd_operand(self, args, &home)?;
                 cd(&mut ContainerFiles::new(self, name), &path)
             }
             "pwd" => {
