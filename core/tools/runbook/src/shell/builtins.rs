@@ -121,8 +121,7 @@ impl Shell {
                 let line = self.full_path(&format!("{folder}/{path}")) + "\n";
                 self.print(&line)
             }
-            ("cd", _) => crate::tools::cd(self, args),
-            ("mktemp" | "touch", _) => crate::tools::change_files(self, name, args),
+            ("cd" | "mktemp" | "touch", _) => self.instant_tool(name, args),
             ("alias", [definition]) => self.alias(definition),
             _ => Err(unsupported()),
         }

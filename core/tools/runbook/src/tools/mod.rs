@@ -25,7 +25,6 @@ mod scenario_lines;
 mod upgrades;
 mod usage;
 
-pub use files::commands::{cd, change as change_files};
 pub use files::data_folders::data_folder_on_host;
 
 use crate::programs::{NO_EFFECT_PROGRAMS, READERS, TOOLS, is_program};
@@ -42,6 +41,11 @@ use vitrine_shell::{Run, boxed};
 const START_US: u64 = 10_000;
 
 impl Shell {
+    /// Runs `cd`, `mktemp` or `touch`, which take no virtual time.
+    pub fn instant_tool(&mut self, name: &str, args: &[String]) -> Run {
+        if name == "cd" { files::commands::cd(self, args) } else { files::commands::change(self, name, args) }
+    }
+
     /// Runs an external program.
     pub async fn tool(&mut self, name: &str, args: &[String]) -> Run {
         let name = name.trim_end_matches(".exe");
