@@ -12,6 +12,8 @@ pub struct Containers {
     /// The networks of those containers; `None` for one that shares an unknown network.
     pub networks: OrdMap<NodeId, Option<NetworkNamespace>>,
     pub removed: OrdSet<NodeId>,
+    /// The containers that `docker pause` has paused.
+    pub frozen: OrdSet<NodeId>,
     /// The containers that were created with `--rm`.
     pub ephemeral: OrdSet<NodeId>,
     /// New standalone servers, such as one that tests a backup. Their keys are not the application's.

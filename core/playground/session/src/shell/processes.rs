@@ -18,20 +18,8 @@ use vitrine_machine::processes::{
 use vitrine_report::NodeId;
 use vitrine_report::numbers::time;
 use vitrine_shell::Run;
-use vitrine_shell::programs::signal::Signal;
 
 const PS_ADVICE: &str = "Type ps to see the processes here.";
-
-/// Returns the scenario command that sends a signal.
-pub fn signal_verb(signal: &str) -> Run<&'static str> {
-    match signal.parse()? {
-        Signal::Kill => Ok("kill"),
-        Signal::Stop => Ok("pause"),
-        Signal::Cont => Ok("resume"),
-        Signal::Int | Signal::Term => Ok("shutdown"),
-        Signal::Null | Signal::Hup => Err("Use the signal TERM, KILL, STOP or CONT.".into()),
-    }
-}
 
 /// Returns the scenario command for the operation of a signal.
 fn verb_of(op: &Op) -> &'static str {
@@ -230,23 +218,5 @@ impl Shell {
         self.origin.tab = tab;
         self.scope.folder = folder;
         result
-    }
-
-    /// Applies a verb of Docker, such as `restart`, to a server that is in no container.
-    pub(super) async fn control(&mut self, verb: &str, server: Server) -> Run {
-        let signal = match verb {
-            "logs" => {
-                let log = self.log(&server, None);
-                return self.print(&log);
-            }
-            "kill" => Signal::Kill,
-            "pause" => Signal::Stop,
-            "unpause" => Signal::Cont,
-            _ => {
-                let args = [verb.to_owned()];
-                return UnitCommand::parse("systemctl", &args)?.run(self, &[server.index]).await;
-            }
-        };
-        processes::send_signal(self, &[server.index], signal, Sender::Operator)
     }
 }

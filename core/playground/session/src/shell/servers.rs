@@ -51,11 +51,18 @@ impl Server {
 
     /// Returns the error for another server that wants its port of the host.
     pub fn port_in_use(&self, port: u16) -> String {
-        let stop = match self.container() {
+        format!(
+            "Port {port}: Address already in use. Choose another port, or first type {}",
+            self.stop_command()
+        )
+    }
+
+    /// Returns what the user types to stop it.
+    pub fn stop_command(&self) -> String {
+        match self.container() {
             Some(container) => format!("docker stop {}", container.name),
             None => format!(":shutdown {}", self.entry.name),
-        };
-        format!("Port {port}: Address already in use. Choose another port, or first type {stop}")
+        }
     }
 
     pub fn is_cluster_node(&self) -> bool {

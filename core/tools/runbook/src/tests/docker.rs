@@ -252,3 +252,52 @@ fn a_created_container_takes_files_before_it_starts() {
         ),
     ]);
 }
+
+#[test]
+fn a_verb_that_does_not_fit_a_container_fails_as_in_docker() {
+    for (line, output) in [
+        ("docker stop kv; docker rm kv; docker rm kv", "1"),
+        ("docker stop kv; docker rm kv; docker rm -f kv", "0"),
+        ("docker stop kv; docker kill kv", "1"),
+        ("docker compose stop; docker compose kill", "0"),
+        ("docker unpause kv", "1"),
+        ("docker pause kv; docker start kv", "1"),
+    ] {
+        let report = check_on(&project("name: shop", NAMED), &format!("{line}\necho status $?"), &[]);
+        assert!(replies(&report).contains(&format!("status {output}").as_str()), "{line}: {report}");
+    }
+}
+
+#[test]
+fn docker_stop_unpauses_only_what_docker_has_paused() {
+    let is_killed = |pause: &str| {
+        let report = check_on(&project("name: shop", NAMED), &format!("{pause}; docker restart kv"), &[]);
+        report.to_string().contains("was killed")
+    };
+    assert!(!is_killed("docker pause kv"));
+    assert!(is_killed("docker kill -s STOP kv"));
+}
+
+#[test]
+fn a_script_can_use_only_the_fields_that_are_known() {
+    let inspect = |format: &str| format!("echo is $(docker inspect -f '{format}' kv).");
+    assert_verdicts(&[
+        (NAMED, &inspect("{{json .State.Status}}"), Verdict::Passed, "is \"running\"."),
+        (NAMED, &inspect("{{.NetworkSettings.Networks.shop_default.IPAddress}}"), Verdict::Passed, "is 1"),
+        (NAMED, &inspect("{{json .State}}"), Verdict::Incomplete, "is not simulated"),
+        (NAMED, &inspect("{{range .Mounts}}{{.Source}}{{end}}"), Verdict::Incomplete, "is not supported"),
+        (NAMED, "docker ps --format json | grep -q kv || exit 1", Verdict::Incomplete, "is not simulated"),
+        (NAMED, "docker ps --format json | grep kv", Verdict::Passed, ""),
+        (NAMED, "docker ps -qf ancestor=redis", Verdict::Incomplete, "is not supported"),
+    ]);
+}
+
+#[test]
+fn an_upgrade_can_check_the_image_first() {
+    let text = "set -eu\ndocker exec kv redis-cli save\nimage=$(docker inspect -f '{{.Config.Image}}' kv)\n\
+                case $image in redis:7*) ;; *) exit 1 ;; esac\n\
+                sed -i s/redis:7.2/redis:8-alpine/ compose.yml\ndocker compose up -d kv";
+    let inputs = Inputs { goal: Some("version=8".parse().unwrap()), ..single_run(Pace::Script) };
+    let report = finish(Check::new(&project("name: shop", NAMED), text, inputs).unwrap());
+    assert!(report.ok, "{report}");
+}

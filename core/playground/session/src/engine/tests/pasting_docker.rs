@@ -223,3 +223,67 @@ fn a_new_container_has_a_new_log_and_its_images_defaults() {
     assert_eq!(paste(engine, "ask() { docker exec shop redis-cli $@; }\nask DEBUG SLEEP 0"), "OK");
     assert_eq!(paste(engine, "docker exec shop du -h /a.conf"), "4.0K\t/a.conf");
 }
+
+const BITNAMI: &str = "docker run -d --network shop -e ALLOW_EMPTY_PASSWORD=yes";
+
+#[test]
+fn docker_run_follows_the_scripts_of_an_image() {
+    let engine = &mut single();
+    works(engine, "docker network create shop");
+    says(engine, "docker run -d --name main bitnami/redis:7.4", "REDIS_PASSWORD");
+
+    works(engine, &format!("{BITNAMI} --name main -v ./jar:/bitnami/redis/data bitnami/redis:7.4"));
+    says(engine, "docker exec main redis-cli SET figs 1\ndocker restart main\nls jar", "appendonlydir");
+    assert_eq!(paste(engine, "docker exec main redis-cli GET figs"), "1");
+
+    works(engine, "docker run -d --name locked -e REDIS_PASSWORD=pw bitnami/redis:7.4");
+    says(engine, "docker exec locked redis-cli PING", "NOAUTH");
+    works(engine, "docker run -d --name stack -e REDIS_ARGS='--hz 33' redis/redis-stack-server");
+    says(engine, "docker exec stack redis-cli CONFIG GET hz", "33");
+    says(engine, "docker run -d --name own example/my-redis", "is not known");
+}
+
+#[test]
+fn a_bitnami_replica_finds_its_master() {
+    let engine = &mut single();
+    let follower = format!("{BITNAMI} -e REDIS_MASTER_HOST=main");
+    works(engine, &format!("docker network create shop\n{BITNAMI} --name main bitnami/redis:7.4"));
+    works(engine, &format!("{follower} --name spare -e REDIS_REPLICATION_MODE=slave bitnami/redis:7.4"));
+    says(engine, "sleep 7\ndocker exec spare redis-cli INFO replication", "master_link_status:up");
+}
+
+#[test]
+fn a_prompt_after_a_failed_docker_run_says_how_to_reach_a_server() {
+    let engine = &mut single();
+    let run = "docker run -it --rm --network classnet bitnami/redis redis-cli -h cache-1";
+    says(engine, run, "docker network create classnet");
+    says(engine, "redis-cli -h A1\nredis:6379> PING", "replace the prompt by NAME>");
+    says(engine, "A1> PING", "PONG");
+}
+
+#[test]
+fn a_docker_command_has_dockers_status() {
+    let engine = &mut single();
+    works(engine, "docker run -d --name shop redis\ndocker create --name idle redis");
+    for (line, output) in [
+        ("docker run -d --name shop redis", "125"),
+        ("docker rm -f none", "0"),
+        ("docker kill idle", "1"),
+        ("docker unpause shop", "1"),
+        ("echo PING | docker exec -it shop redis-cli", "1"),
+        ("echo a | docker exec shop cat", "0"),
+        ("echo a | docker exec -i shop cat", "a\n0"),
+        ("docker ps --format '{{.Names}} {{.Ports}}' -f 'name=^/shop$'", "shop 6379/tcp\n0"),
+        ("docker inspect -f '{{.RestartCount}} {{json .State.Status}}' shop", "0 \"running\"\n0"),
+    ] {
+        assert_eq!(paste(engine, &format!("{line} 2>/dev/null; echo $?")), output, "{line}");
+    }
+}
+
+#[test]
+fn docker_cp_copies_a_folder() {
+    let engine = &mut single();
+    works(engine, "docker run -d --name shop redis\ndocker exec shop redis-cli SAVE");
+    works(engine, "docker cp shop:/data copy");
+    assert_eq!(paste(engine, "ls copy"), "dump.rdb");
+}

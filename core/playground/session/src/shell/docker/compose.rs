@@ -1,33 +1,26 @@
-//! The shell's `docker compose`, so that a tutorial's Compose file starts simulated servers.
+//! The terminal's Compose projects, so that a tutorial's Compose file starts simulated servers.
 //!
-//! `Shell::compose` is the entry point. It loads the *project* (the Compose files with their overrides and
-//! variables) through the importer, `vitrine_import`. `up` then turns each service into containers, as
-//! `docker run` would. The other subcommands apply the Docker command of the same name to the project's
-//! containers.
+//! `load_project` loads the *project* (the Compose files with their overrides and variables) through the
+//! importer, `vitrine_import`. `compose_up` then turns each service into containers, as `docker run` would.
 //!
-//! `Run` is an exit status or an error. Option names are passed as one string, so `"d detach"` means `-d`
-//! or `--detach`.
+//! Option names are passed as one string, so `"d detach"` means `-d` or `--detach`.
 
-use super::container::{Container, Mount, Process, volume_path};
-use super::run::{Mode, image_command};
-use super::{exec, lifecycle};
+use super::container::Container;
+use super::run::{Generated, IMPORT_COST, Mode};
 use crate::shell::files::Source;
 use crate::shell::{HOME, Shell};
 use vitrine_collections::OrderBy;
-use vitrine_core::sim::model::MountSource;
+use vitrine_core::sim::model::{Mount, MountSource};
 use vitrine_import::incoming::{ComposeService, InputFile, resolve_compose};
 use vitrine_import::path::join;
+use vitrine_machine::docker::{Definition, DockerError, Frontend, Outcome, grace_of};
 use vitrine_shell::options::Options;
-use vitrine_shell::{Flow, Halt, Host, Run, boxed};
+use vitrine_shell::{Host, Run, boxed};
 
-/// The global options that take a value, separated by spaces.
-const VALUED: &str = "f file p project-name profile env-file";
 const FILE_NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
-/// What resolving a project counts against the shell's limit on work, in bytes of text.
-const PROJECT_COST: usize = 1 << 20;
 
 /// The resolved Compose files of one project.
-struct Project {
+pub struct Project {
     name: String,
     folder: String,
     services: Vec<ComposeService>,
@@ -84,87 +77,38 @@ impl Project {
         Ok(ordered)
     }
 
-    fn mounts(&self, service: &ComposeService) -> Run<Vec<Mount>> {
-        let mut mounts = Vec::new();
-        for mount in &service.mounts {
-            let source = match &mount.source {
-                MountSource::Host(path) => {
-                    path.strip_prefix("~/").map_or_else(|| join(&self.folder, path), |path| join(HOME, path))
-                }
-                MountSource::Volume(name) => volume_path(name),
-                MountSource::Anonymous => continue,
-                MountSource::Memory => {
-                    return Err("tmpfs is not simulated in the terminal. Remove it.".into());
-                }
-            };
-            mounts.push(Mount { source, target: mount.target.clone() });
+    /// Returns the definition of a service's container. `number` counts from 1.
+    fn definition(&self, service: &ComposeService, number: usize) -> Definition {
+        let from_folder = |mount: &Mount| match &mount.source {
+            MountSource::Host(path) if !path.starts_with("~/") => {
+                Mount { source: MountSource::Host(join(&self.folder, path)), ..mount.clone() }
+            }
+            _ => mount.clone(),
+        };
+        Definition {
+            name: match service.container_name.as_str() {
+                "" => format!("{}-{}-{number}", self.name, service.name),
+                name => name.to_owned(),
+            },
+            image: service.image.clone(),
+            args: service.command.clone(),
+            variables: service.variables.clone(),
+            folder: service.folder.clone(),
+            mounts: service.mounts.iter().map(from_folder).collect(),
+            ports: service.ports.clone(),
+            ip: service.networks.first().map(|network| network.ip.clone()).unwrap_or_default(),
+            aliases: service.aliases.clone(),
+            links: service.links.clone(),
+            restart: service.restart.clone(),
+            ..Definition::default()
         }
-        Ok(mounts)
     }
 }
 
 impl Shell {
-    pub(super) async fn compose(&mut self, args: &[String]) -> Run {
-        let global = Options::leading(args, VALUED);
-        if global.has("v version") || global.rest == ["version"] {
-            return self.print_version();
-        }
-        self.workspace.borrow_mut().starts.has_used_docker = true;
-        let (verb, args) = global.rest.split_first().ok_or("Type docker compose up -d")?;
-        let project = self.load_project(&global);
-        if verb == "exec" {
-            let options = Options::leading(args, exec::VALUED);
-            let container = project.and_then(|project| self.container_to_exec(&project, &options));
-            return boxed(|| self.exec(container, &options, !options.has("T no-TTY"))).await;
-        }
-
-        let project = project?;
-        let options =
-            if verb == "ps" { Options::of(args, "format filter") } else { lifecycle::options_of(verb, args) };
-        let mut containers = self.containers_of(&project, &options.rest)?;
-        match verb.as_str() {
-            "up" => boxed(|| self.compose_up(&project, &options)).await,
-            "down" => boxed(|| self.compose_down(&project, &options)).await,
-            "ps" => self.list_containers(containers, args),
-            "pull" | "build" => {
-                self.note("Skipped: docker compose up needs no such step here.");
-                Ok(0)
-            }
-            _ if containers.is_empty() => Err("There is no container yet. Type docker compose up -d".into()),
-            "logs" => {
-                lifecycle::check_options(verb, &options)?;
-                containers
-                    .iter()
-                    .try_fold(0, |_, it| self.print_logs(it, &options, &format!("{} | ", it.name)))
-            }
-            "start" | "stop" | "restart" | "kill" | "pause" | "unpause" | "rm" => {
-                lifecycle::check_options(verb, &options)?;
-                containers.retain(|container| match verb.as_str() {
-                    "rm" => options.has("s stop") || !self.status_of(container).is_up(),
-                    "start" | "restart" => true,
-                    _ => self.status_of(container).is_up(),
-                });
-                let mut status = 0;
-                for container in &containers {
-                    if verb == "rm" {
-                        self.stop_container(container, &options).await?;
-                    }
-                    status |= boxed(|| self.control_container(verb, container, &options)).await?;
-                    self.print(&format!("{}\n", container.name))?;
-                }
-                Ok(status)
-            }
-            _ => Err(format!(
-                "`docker compose {verb}` is not simulated. Use up, down, ps, exec, logs, stop or start."
-            )
-            .into()),
-        }
-    }
-
     /// Finds the Compose files, and resolves them with their overrides and variables.
-    fn load_project(&mut self, options: &Options<'_>) -> Run<Project> {
-        options.only("docker compose", VALUED)?;
-        self.spend(PROJECT_COST)?;
+    pub(super) fn load_project(&mut self, options: &Options<'_>) -> Run<Project> {
+        self.spend(IMPORT_COST)?;
         let files = self.files();
         let mut paths: Vec<String> = options.values("f file").map(|path| self.absolute(path)).collect();
         if paths.is_empty() {
@@ -211,7 +155,7 @@ impl Shell {
     }
 
     /// Returns the containers of the named services, or of all.
-    fn containers_of(&self, project: &Project, services: &[String]) -> Run<Vec<Container>> {
+    pub(super) fn containers_of(&self, project: &Project, services: &[String]) -> Run<Vec<Container>> {
         services.iter().try_for_each(|name| project.service(name).map(drop))?;
         let mut containers = self.containers();
         containers.retain(|container| {
@@ -221,18 +165,11 @@ impl Shell {
         Ok(containers)
     }
 
-    fn container_to_exec(&self, project: &Project, options: &Options<'_>) -> Run<Container> {
-        let containers = self.containers_of(project, options.rest.get(..1).unwrap_or_default())?;
-        let index = options.number("index")?.unwrap_or(1).saturating_sub(1);
-        Ok(containers
-            .into_iter()
-            .nth(index)
-            .ok_or("The service is not running. Type docker compose up -d")?)
-    }
-
-    async fn compose_up(&mut self, project: &Project, options: &Options<'_>) -> Run {
-        options
-            .only("docker compose up", "d detach build wait scale force-recreate remove-orphans no-deps")?;
+    pub(super) async fn compose_up(&mut self, project: &Project, options: &Options<'_>) -> Run {
+        options.only(
+            "docker compose up",
+            "t timeout d detach build wait scale force-recreate remove-orphans no-deps",
+        )?;
         let mut services = project.start_order(&options.rest)?;
         services.retain(|service| {
             !options.has("no-deps") || options.rest.is_empty() || options.rest.contains(&service.name)
@@ -263,25 +200,14 @@ impl Shell {
         Ok(status)
     }
 
-    /// Prints why one service failed, and lets the others continue.
-    fn report_failure(&mut self, name: &str, result: Run) -> Run {
-        self.flush();
-        match result {
-            Err(Halt::Unclear(why)) => self.print_error(&format!("{name}: {why}"), 1),
-            Ok(code @ 1..) => {
-                self.print_error(&format!("{name} exited with code {code}. Type docker logs {name}"), 1)
-            }
-            other => other,
-        }
-    }
-
     /// Creates a service's missing containers, and replaces those whose definition has changed.
     async fn create_service(
         &mut self,
         project: &Project,
         service: &ComposeService,
         options: &Options<'_>,
-    ) -> Run {
+    ) -> Outcome {
+        let grace = grace_of(options)?;
         let scaled =
             options.values("scale").find_map(|value| value.strip_prefix(&service.name)?.strip_prefix('='));
         let scale =
@@ -307,83 +233,65 @@ impl Shell {
                     continue;
                 }
                 // Compose passes the anonymous volume on, so the files stay.
-                self.stop_container(&old, options).await?;
+                self.stop_container(&old, grace).await?;
                 self.release_container(&old)?;
             }
             self.create(new)?;
         }
 
         for surplus in &existing {
-            self.stop_container(surplus, options).await?;
+            self.stop_container(surplus, grace).await?;
             self.remove_container(surplus)?;
         }
         Ok(0)
     }
 
-    /// Returns the definition of a service's container. `number` counts from 1.
-    fn define_service(&self, project: &Project, service: &ComposeService, number: usize) -> Run<Container> {
-        let command = match &service.conf {
-            Some(_) => Vec::new(),
-            None if service.is_custom => {
-                return Err("Its image starts no server here. Write its Dockerfile with cat, use the image redis, or skip it.".into());
-            }
-            None => image_command(&service.image, &service.command)?,
-        };
-        let name = match service.container_name.as_str() {
-            "" => format!("{}-{}-{number}", project.name, service.name),
-            name => name.to_owned(),
-        };
-        let is_name_free = number == 1 && self.server_named(&service.name).is_none();
+    /// Returns a service's container. `number` counts from 1.
+    fn define_service(
+        &mut self,
+        project: &Project,
+        service: &ComposeService,
+        number: usize,
+    ) -> Run<Container> {
+        if service.is_custom && service.conf.is_none() {
+            return Err("Its image starts no server here. Write its Dockerfile with cat, use the image redis, or skip it.".into());
+        }
+        let generated = service.conf.clone().map(|conf| Generated { conf, folder: service.folder.clone() });
+        let mut container = self.container_of(&project.definition(service, number), generated)?;
 
-        Ok(Container {
-            node: if is_name_free { service.name.clone() } else { name.clone() },
-            name,
-            image: service.image.clone(),
-            folder: join("/data", &service.folder),
-            mounts: project.mounts(service)?,
-            ports: self.ports_of(&service.ports)?,
-            networks: service.networks.iter().map(|network| network.name.clone()).collect(),
-            ip: service.networks.first().map(|network| network.ip.clone()).unwrap_or_default(),
-            aliases: service.aliases.clone(),
-            links: service.links.clone(),
-            restart: service.restart.clone(),
-            created_us: 0,
-            is_ephemeral: false,
-            project: project.name.clone(),
-            service: service.name.clone(),
-            process: Process { command, variables: service.variables.clone(), conf: service.conf.clone() },
-        })
+        if number == 1 && self.server_named(&service.name).is_none() {
+            container.node.clone_from(&service.name);
+        }
+        container.networks = service.networks.iter().map(|network| network.name.clone()).collect();
+        container.project.clone_from(&project.name);
+        container.service.clone_from(&service.name);
+        Ok(container)
     }
 
-    async fn compose_down(&mut self, project: &Project, options: &Options<'_>) -> Run {
-        for container in self.containers_of(project, &options.rest)?.iter().rev() {
-            self.stop_container(container, options).await?;
-            self.remove_container(container)?;
-            self.print(&format!("Container {} Removed\n", container.name))?;
-        }
-
+    /// Removes the unused networks of the named services or of all, and their volumes if requested.
+    pub(super) fn remove_project(&self, project: &Project, names: &[String], with_volumes: bool) -> Run<()> {
         // A name without the project's prefix may be external.
         let prefix = format!("{}_", project.name);
-        for service in project
-            .services
-            .iter()
-            .filter(|service| options.rest.is_empty() || options.rest.contains(&service.name))
+        for service in
+            project.services.iter().filter(|service| names.is_empty() || names.contains(&service.name))
         {
             for network in &service.networks {
                 if network.name.starts_with(&prefix) && self.members(&network.name).is_empty() {
                     self.workspace.borrow_mut().docker.networks.remove(&network.name);
                 }
             }
-            for mount in service.mounts.iter().filter(|_| options.has("v volumes")) {
-                match &mount.source {
-                    MountSource::Volume(name) if name.starts_with(&prefix) => self.remove_volume(name)?,
-                    MountSource::Volume(name) => {
-                        self.note(format!("{name} stays. To delete it, type docker volume rm {name}"))
-                    }
-                    _ => {}
+            for mount in service.mounts.iter().filter(|_| with_volumes) {
+                let MountSource::Volume(name) = &mount.source else { continue };
+                if !name.starts_with(&prefix) {
+                    self.note(format!("{name} stays. To delete it, type docker volume rm {name}"));
+                } else if let Some(user) = self.user_of_volume(name) {
+                    let error = DockerError::VolumeInUse { volume: name.clone(), user };
+                    return Err(self.advise(Frontend::Compose, &error).into());
+                } else {
+                    self.remove_volume(name)?;
                 }
             }
         }
-        Ok(0)
+        Ok(())
     }
 }

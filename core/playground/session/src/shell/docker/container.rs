@@ -8,17 +8,12 @@ use crate::shell::Shell;
 use crate::shell::servers::{LOOPBACK, Server};
 use serde::{Deserialize, Serialize};
 use vitrine_collections::OrdMap;
-use vitrine_core::persist::crc64::crc64;
-use vitrine_core::sim::Life;
+use vitrine_core::sim::model::{self, MountSource};
 use vitrine_import::path::{is_within, join};
 use vitrine_import::release::Release;
-use vitrine_shell::Run;
+use vitrine_machine::docker::{Description, Details, DockerError, Port, Status, host_path, id_of};
 
-pub const VOLUMES: &str = "/var/lib/docker/volumes";
 const LAYERS: &str = "/var/lib/docker/containers";
-/// The first port of the host that Docker assigns by itself.
-pub const EPHEMERAL_PORT: u16 = 32768;
-const KILLED_CODE: i32 = 137;
 /// A shorter prefix of an ID could match by chance, when it comes from a tutorial.
 const ID_PREFIX_MIN: usize = 3;
 
@@ -70,28 +65,6 @@ pub struct Mount {
     pub target: String,
 }
 
-#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub struct Port {
-    pub host: u16,
-    pub inner: u16,
-    /// Docker chose the host's port.
-    pub is_assigned: bool,
-}
-
-#[derive(Clone, Copy, PartialEq)]
-pub enum Status {
-    Created,
-    Running,
-    Paused,
-    Exited(i32),
-}
-
-impl Status {
-    pub fn is_up(self) -> bool {
-        matches!(self, Status::Running | Status::Paused)
-    }
-}
-
 /// What the workspace knows about a container.
 pub struct Record {
     pub container: Container,
@@ -101,24 +74,8 @@ pub struct Record {
     pub output: String,
 }
 
-pub fn volume_path(name: &str) -> String {
-    format!("{VOLUMES}/{name}/_data")
-}
-
-/// Returns an ID of Docker's short length.
-pub fn id_of(name: &str) -> String {
-    format!("{:012x}", crc64(name.as_bytes()) >> 16)
-}
-
-/// Applies Docker's rule for names, which also keeps them from leaving their folder.
-pub fn check_name(name: &str) -> Run<()> {
-    let is_valid = name.starts_with(|c: char| c.is_ascii_alphanumeric())
-        && name.chars().all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c));
-    if is_valid {
-        Ok(())
-    } else {
-        Err(format!("Invalid name `{name}`. Use letters, digits, _ . and -").into())
-    }
+fn bind_mount(source: &str, target: &str) -> model::Mount {
+    model::Mount { source: MountSource::Host(source.into()), target: target.into(), is_read_only: false }
 }
 
 impl Container {
@@ -129,11 +86,17 @@ impl Container {
 
     /// Converts an absolute path in the container to one of the host.
     pub fn host_path(&self, path: &str) -> String {
-        let mounts = self.mounts.iter().filter(|mount| is_within(path, &mount.target));
-        match mounts.max_by_key(|mount| mount.target.len()) {
-            Some(mount) => join(&mount.source, path[mount.target.len()..].trim_start_matches('/')),
-            None => join(&self.layer(), path.trim_start_matches('/')),
-        }
+        host_path(&self.bind_mounts(), path)
+            .unwrap_or_else(|| join(&self.layer(), path.trim_start_matches('/')))
+    }
+
+    fn bind_mounts(&self) -> Vec<model::Mount> {
+        self.mounts.iter().map(|mount| bind_mount(&mount.source, &mount.target)).collect()
+    }
+
+    /// Returns the mounts that `--volumes-from` takes from it. The image declares /data as a volume.
+    pub fn shared_mounts(&self) -> Vec<model::Mount> {
+        [vec![bind_mount(&self.host_path("/data"), "/data")], self.bind_mounts()].concat()
     }
 
     /// The inverse of `host_path`.
@@ -195,24 +158,14 @@ impl Shell {
     }
 
     /// Finds a container by its name or ID. Compose 1 had `_` in names where Compose 2 has `-`.
-    pub(super) fn container(&self, name: &str) -> Run<Container> {
+    pub(super) fn container(&self, name: &str) -> Result<Container, DockerError> {
         let all = self.containers();
         let is_meant = |candidate: &&Container| {
             name.len() >= ID_PREFIX_MIN && id_of(&candidate.name).starts_with(name)
                 || !candidate.project.is_empty() && candidate.name.replace('_', "-") == name.replace('_', "-")
         };
-        if let Some(found) =
-            all.iter().find(|candidate| candidate.name == name).or_else(|| all.iter().find(is_meant))
-        {
-            return Ok(found.clone());
-        }
-
-        let names: Vec<&str> = all.iter().map(|candidate| candidate.name.as_str()).collect();
-        let advice = match names.is_empty() {
-            true => format!("To create it, type docker run -d --name {name} redis"),
-            false => format!("Use one of these names: {}", names.join(" ")),
-        };
-        Err(format!("No such container: {name}. {advice}").into())
+        let found = all.iter().find(|candidate| candidate.name == name).or_else(|| all.iter().find(is_meant));
+        found.cloned().ok_or_else(|| DockerError::NoSuchContainer(name.to_owned()))
     }
 
     pub(in crate::shell) fn server_in(&self, container: &Container) -> Option<Server> {
@@ -223,13 +176,31 @@ impl Shell {
     pub(in crate::shell) fn status_of(&self, container: &Container) -> Status {
         let own =
             self.workspace.borrow().docker.containers.get(&container.name).and_then(|record| record.status);
-        match self.server_in(container).map(|server| server.entry.process) {
-            None => own.unwrap_or(Status::Created),
-            Some(Life::Running) => Status::Running,
-            Some(Life::Paused) => Status::Paused,
-            Some(Life::Exited { code }) => Status::Exited(code),
-            Some(Life::Refused { .. }) => Status::Exited(1),
-            Some(Life::Killed | Life::PowerLost) => Status::Exited(KILLED_CODE),
+        self.server_in(container)
+            .map_or(own.unwrap_or(Status::Created), |server| Status::of(&server.entry.process))
+    }
+
+    pub(super) fn describe(&self, container: &Container) -> Description {
+        let status = self.status_of(container);
+        let of_server =
+            self.server_in(container).and_then(|it| Description::of_node(&self.world(), it.index));
+        let age_us = self.world().now_us().saturating_sub(container.created_us);
+        let mounts =
+            container.mounts.iter().map(|mount| (mount.source.clone(), mount.target.clone())).collect();
+        let command = container.process.command.clone();
+
+        Description {
+            name: container.name.clone(),
+            id: id_of(&container.name),
+            service: container.service.clone(),
+            image: container.image.clone(),
+            status,
+            is_frozen: status == Status::Paused,
+            is_ephemeral: container.is_ephemeral,
+            ip: if container.uses_host_network() { String::new() } else { container.ip.clone() },
+            ports: container.ports.clone(),
+            details: Some(Details { command, mounts, networks: container.networks.clone() }),
+            ..of_server.unwrap_or(Description { age_us, ..Description::default() })
         }
     }
 

@@ -3,16 +3,14 @@
 //! Containers are simulated. A command runs "inside" one when the shell's `Scope` has that container as its
 //! `place`, with its working directory and environment. `Run` is an exit status or an error.
 
-use super::container::{Container, Status};
+use super::container::Container;
 use crate::shell::{Effect, Place, Shell, file_name};
 use std::rc::Rc;
-use vitrine_collections::OrdMap;
 use vitrine_import::path::join;
-use vitrine_shell::options::Options;
+use vitrine_machine::docker::{Attachment, CommandLine, Status};
+use vitrine_machine::processes::Grace;
+use vitrine_shell::streams::Input;
 use vitrine_shell::{Flow, Run, Scope};
-
-/// The options of docker exec that take a value.
-pub const VALUED: &str = "e env u user w workdir index";
 
 /// Returns true for a shell that reads its commands from the keyboard.
 pub fn is_shell(command: &[String]) -> bool {
@@ -27,73 +25,46 @@ fn scope_in(container: &Container) -> Scope<Place> {
 }
 
 impl Shell {
-    /// Runs `docker exec`. The name can also be that of a node without a container.
-    pub(super) async fn docker_exec(&mut self, args: &[String]) -> Run {
-        let options = Options::leading(args, VALUED);
-        let (name, command) = options.rest.split_first().ok_or("Type docker exec -it NAME redis-cli")?;
-        let container = self.container(name);
-        match self.node_as_container(name).filter(|_| container.is_err()) {
-            Some(server) => self.run_on_node(server, command).await,
-            None => self.exec(container, &options, options.has("t tty")).await,
-        }
-    }
-
-    /// Runs a command in a container. `found` is the result of its lookup: even if that failed, the lines
-    /// that follow an interactive shell must not run on the host.
-    pub(super) async fn exec(&mut self, found: Run<Container>, options: &Options<'_>, has_tty: bool) -> Run {
-        let (name, command) = options
-            .rest
-            .split_first()
-            .filter(|(_, command)| !command.is_empty())
-            .ok_or("Add a command, such as redis-cli")?;
-
-        let opens_shell = is_shell(command) && self.input.is_none();
-        let mut container =
-            match found.and_then(|container| self.require_running(&container).map(|()| container)) {
-                Ok(container) => container,
-                Err(why) => {
-                    if opens_shell {
-                        // The next lines are meant for the container, so they must not run on the host.
-                        self.enter_container(&Container {
-                            name: name.clone(),
-                            folder: "/".into(),
-                            ..Container::default()
-                        });
-                    }
-                    self.fail_client(command);
-                    return Err(why);
-                }
-            };
-
-        container.folder = join(&container.folder, options.value("w workdir").unwrap_or_default());
-        container.process.variables.extend(self.variables_of(options));
-        if opens_shell {
+    /// Runs a command in a running container, or opens its shell.
+    pub(super) async fn exec(
+        &mut self,
+        mut container: Container,
+        attachment: &Attachment,
+        command: &[String],
+    ) -> Run {
+        container.folder = join(&container.folder, attachment.folder.as_deref().unwrap_or_default());
+        container.process.variables.extend(attachment.variables.clone());
+        if is_shell(command) && self.input.is_none() {
             self.enter_container(&container);
             return Ok(0);
         }
 
-        let had_tty = std::mem::replace(&mut self.has_tty, has_tty);
+        let input = self.withhold_input(attachment);
+        let had_tty = std::mem::replace(&mut self.has_tty, attachment.has_terminal);
         let result = self.run_inside(&container, command).await;
         self.has_tty = had_tty;
+        input.map(|input| self.restore_input(input));
         result
     }
 
-    pub(super) fn require_running(&self, container: &Container) -> Run<()> {
-        let name = &container.name;
-        match self.status_of(container) {
-            Status::Running => Ok(()),
-            Status::Paused => Err(format!("Container {name} is paused. Type docker unpause {name}").into()),
-            _ => Err(format!("Container {name} is not running. Type docker start {name}").into()),
-        }
+    /// Hides a redirected input from a command that was started without `-i`, and returns it.
+    pub(super) fn withhold_input(&mut self, attachment: &Attachment) -> Option<Input> {
+        (self.input.is_some() && !attachment.has_input).then(|| self.replace_input(Some(String::new())))
     }
 
-    /// Returns the variables that `-e` passes to a container.
-    pub(super) fn variables_of(&self, options: &Options<'_>) -> OrdMap<String, String> {
-        let variable = |text: &str| match text.split_once('=') {
-            Some((name, value)) => Some((name.to_owned(), value.to_owned())),
-            None => Some((text.to_owned(), self.scope.environment(text)?)),
-        };
-        options.values("e env").filter_map(variable).collect()
+    /// Handles a `run` or `exec` that failed before its command. If that was interactive, the next lines are meant
+    /// for it, so they must not run on the host.
+    pub(super) fn refuse_next_lines(&self, line: &CommandLine) {
+        let operands = line.options().rest;
+        let ([name, command @ ..], "run" | "exec") = (&operands[..], line.verb.as_str()) else { return };
+        if line.verb == "exec" && is_shell(command) && self.input.is_none() {
+            self.enter_container(&Container {
+                name: name.clone(),
+                folder: "/".into(),
+                ..Container::default()
+            });
+        }
+        self.fail_client(command);
     }
 
     /// Runs one command in a container's scope, and then restores the current one.
@@ -116,7 +87,7 @@ impl Shell {
         if let Some(container) =
             self.scope.place.clone().filter(|container| is_main && self.status_of(container).is_up())
         {
-            self.signal_container("kill", &container).await?;
+            self.stop_container(&container, Grace::Given(0)).await?;
         }
         Ok(0)
     }

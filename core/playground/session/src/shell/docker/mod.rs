@@ -1,22 +1,23 @@
-//! Simulates the `docker` command in the page's terminal, so that pasted tutorials work.
+//! Runs the `docker` command of `vitrine_machine` in the page's terminal, so that pasted tutorials work.
 //!
-//! This file dispatches the subcommands. A container's command runs in the same shell, with its paths mapped
-//! to the host's.
+//! This file has the verbs that only the terminal has, and `daemon` passes the others on. A container's command
+//! runs in the same shell, with its paths mapped to the host's.
 
 mod compose;
 mod container;
+mod daemon;
 mod exec;
-mod inspect;
 mod lifecycle;
 mod networks;
 mod run;
-mod template;
 mod volumes;
 
 pub use container::Container;
 
 use super::Shell;
+use daemon::Session;
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_machine::docker::{self, CommandLine, Frontend, Outcome};
 use vitrine_shell::{Run, boxed};
 
 /// Docker's part of the shell's state. Volumes are not here: they are folders in the shell's file tree.
@@ -30,49 +31,70 @@ pub struct Docker {
     images: Vec<String>,
 }
 
+/// The options before a verb that the terminal follows.
+const GLOBAL_OPTIONS: &str = "f file p project-name profile env-file";
+
 impl Shell {
     pub(super) async fn docker(&mut self, program: &str, args: &[String]) -> Run {
         self.refuse_pods()?;
         self.remove_finished()?;
-        if program.ends_with("-compose") {
-            return boxed(|| self.compose(args)).await;
+        let line = CommandLine::parse(program, args)?;
+        let mut session = Session { shell: self, line: &line, project: None, has_run_command: false };
+
+        let result = match boxed(|| session.run_line()).await {
+            Ok(status) => Ok(status),
+            Err(failure) => failure.report(&mut session),
+        };
+        if !session.has_run_command {
+            self.refuse_next_lines(&line);
+        }
+        self.remove_finished().and(result)
+    }
+
+    fn prune_containers(&mut self) -> Run {
+        let stopped = self.containers().into_iter().filter(|it| !self.status_of(it).is_up());
+        for container in stopped.collect::<Vec<_>>() {
+            self.remove_container(&container)?;
+            self.print(&format!("{}\n", container.name))?;
+        }
+        Ok(0)
+    }
+}
+
+impl Session<'_> {
+    async fn run_line(&mut self) -> Outcome {
+        let line = self.line;
+        let shell = &mut *self.shell;
+        let verb = line.verb.as_str();
+        let is_compose = line.frontend == Frontend::Compose;
+        line.globals().only("docker", if is_compose { GLOBAL_OPTIONS } else { "" })?;
+        if matches!(verb, "version" | "info") {
+            return Ok(shell.print_version()?);
         }
 
-        let args = args.strip_prefix(&["container".to_owned()]).unwrap_or(args);
-        let (verb, args) = args.split_first().map_or(("", args), |(verb, rest)| (verb.as_str(), rest));
-        match verb {
-            "run" | "create" => boxed(|| self.docker_run(verb, args)).await,
-            "exec" => boxed(|| self.docker_exec(args)).await,
-            "compose" => boxed(|| self.compose(args)).await,
-            "start" | "stop" | "restart" | "kill" | "pause" | "unpause" | "rm" | "logs" | "port" => {
-                boxed(|| self.control_containers(verb, args)).await
-            }
-            "ps" | "ls" | "list" => self.list_containers(self.containers(), args),
-            "inspect" => self.inspect(args),
-            "network" => self.docker_network(args),
-            "volume" => self.docker_volume(args),
-            "cp" => self.docker_cp(args),
-            "prune" => {
-                let stopped = self.containers().into_iter().filter(|it| !self.status_of(it).is_up());
-                for container in stopped.collect::<Vec<_>>() {
-                    self.remove_container(&container)?;
-                    self.print(&format!("{}\n", container.name))?;
-                }
-                Ok(0)
-            }
-            "version" | "-v" | "--version" | "info" => self.print_version(),
-            "pull" | "images" | "image" | "search" | "rmi" | "login" => {
-                self.note("Skipped: the images redis and valkey/valkey are always here, with any tag.");
-                Ok(0)
-            }
-            "build" => Err("docker build is not simulated. Mount your files instead: docker run -d -v \
-                            ./redis.conf:/redis.conf redis /redis.conf"
-                .into()),
-            _ => Err(format!(
-                "`docker {verb}` is not simulated. Use run, exec, ps, logs, inspect, start, stop, restart, kill, \
-                 pause, rm, cp, network, volume or compose."
-            )
-            .into()),
+        shell.workspace.borrow_mut().starts.has_used_docker |= is_compose || matches!(verb, "run" | "create");
+        if is_compose {
+            self.project = Some(shell.load_project(&line.globals())?);
         }
+        match (line.frontend, verb) {
+            (Frontend::Compose, "pull" | "build") => {
+                shell.note("Skipped: docker compose up needs no such step here.")
+            }
+            (Frontend::Docker, "pull" | "images" | "image" | "search" | "rmi" | "login") => {
+                shell.note("Skipped: the images redis and valkey/valkey are always here, with any tag.");
+            }
+            (Frontend::Docker, "build") => {
+                return Err("docker build is not simulated. Mount your files instead: docker run -d -v \
+                            ./redis.conf:/redis.conf redis /redis.conf"
+                    .into());
+            }
+            (Frontend::Docker, "prune") => return Ok(shell.prune_containers()?),
+            (Frontend::Docker, "network") => return shell.docker_network(&line.args),
+            (Frontend::Docker, "inspect") if shell.names_network(&line.options().rest) => {
+                return shell.docker_network(&[&["inspect".to_owned()], &line.args[..]].concat());
+            }
+            _ => return Ok(docker::run(self, line).await?),
+        }
+        Ok(0)
     }
 }

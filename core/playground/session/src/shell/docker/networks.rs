@@ -4,7 +4,7 @@
 //! containers, but one that has left all its networks is cut off by a simulated partition. A node has one
 //! address, which is in its first network.
 
-use super::container::{Container, check_name, id_of};
+use super::container::Container;
 use crate::shell::Shell;
 use crate::shell::servers::LOOPBACK;
 use serde_json::{Map, Value, json};
@@ -12,10 +12,10 @@ use std::net::Ipv4Addr;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::language::show_name;
 use vitrine_core::sim::model::Op;
+use vitrine_machine::docker::{BRIDGE, Outcome, check_name, format_objects, id_of, short_id_of};
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
-pub const BRIDGE: &str = "bridge";
 const HOST: &str = "host";
 const NETWORKS_MAX: usize = 30;
 
@@ -109,7 +109,7 @@ impl Shell {
         })
     }
 
-    pub(super) fn create_network(&self, name: &str, subnet: &str) -> Run<()> {
+    pub(super) fn create_network(&self, name: &str, subnet: &str) -> Outcome<()> {
         check_name(name)?;
         let subnets = self.networks();
         if subnets.contains_key(name) {
@@ -137,7 +137,16 @@ impl Shell {
             .collect()
     }
 
-    pub(super) fn describe_network(&self, name: &str) -> Run<Value> {
+    /// Returns whether the operands of `docker inspect` are one network, and no container.
+    pub(super) fn names_network(&self, operands: &[String]) -> bool {
+        matches!(operands, [name] if self.container(name).is_err() && self.subnet(name).is_ok())
+    }
+
+    fn print_objects(&mut self, objects: Vec<Value>, format: Option<&str>) -> Run {
+        self.print(&format_objects(objects, format)?.text)
+    }
+
+    fn describe_network(&self, name: &str) -> Run<Value> {
         let subnet = self.subnet(name)?;
         let mut members = Map::new();
         for member in self.members(name).iter().filter(|container| self.status_of(container).is_up()) {
@@ -147,16 +156,16 @@ impl Shell {
         let pool = json!({"Subnet": format!("{}/{}", subnet.address(0), subnet.prefix_len), "Gateway": subnet.address(1)});
         let driver = if name == HOST { HOST } else { BRIDGE };
         Ok(
-            json!({"Name": name, "Id": id_of(name), "Driver": driver, "IPAM": {"Config": [pool]}, "Containers": members}),
+            json!({"Name": name, "Id": short_id_of(name), "Driver": driver, "IPAM": {"Config": [pool]}, "Containers": members}),
         )
     }
 
-    pub(super) fn docker_network(&mut self, args: &[String]) -> Run {
-        const VALUED: &str = "d driver subnet gateway f format";
+    pub(super) fn docker_network(&mut self, args: &[String]) -> Outcome {
+        const VALUED: &str = "d driver subnet gateway f format type";
         let options = Options::of(args, VALUED);
         options.only("docker network", &format!("{VALUED} attachable"))?;
         let words: Vec<&str> = options.rest.iter().map(String::as_str).collect();
-        match words.as_slice() {
+        let result = match words.as_slice() {
             ["create", name] => {
                 self.create_network(name, options.value("subnet").unwrap_or_default())?;
                 self.print(&format!("{}\n", id_of(name)))
@@ -202,7 +211,8 @@ impl Shell {
                 Err("Type docker network ls, or create, inspect, rm, connect or disconnect with one network."
                     .into())
             }
-        }
+        };
+        Ok(result?)
     }
 
     /// Cuts a container off from the others while it has no network. docker exec still reaches it.

@@ -1,30 +1,30 @@
-//! The shell's `docker run` and `docker create`.
+//! Creates and starts the terminal's containers.
 //!
-//! `Shell::docker_run` is the entry point, and has three steps. `define` turns the options into a
-//! `Container`, `create` registers it and assigns its address, and `start_container` runs its command. For
-//! `docker run -d redis`, that command is `redis-server`, which adds a simulated node.
-//!
-//! `Run` is an exit status or an error. Option names are passed as one string, so `"d detach"` means `-d`
-//! or `--detach`.
+//! `container_of` turns a definition into a `Container`, `create` registers it and assigns its address, and
+//! `start_container` runs its command. For `docker run -d redis`, that command is `redis-server`, which adds a
+//! simulated node. If the image has scripts of its own, as Bitnami's do, the container model runs those beforehand,
+//! and the server starts from the configuration that they produce.
 
-use super::container::{Container, EPHEMERAL_PORT, Port, Process, Status, check_name, id_of};
+use super::container::{Container, Mount, Process};
 use super::exec::is_shell;
-use super::networks::BRIDGE;
-use crate::shell::servers::DEFAULT_PORT;
-use crate::shell::{Shell, file_name};
-use vitrine_import::path::join;
+use crate::shell::Shell;
+use crate::shell::files::Source;
+use vitrine_core::sim::model::MountSource;
+use vitrine_core::sim::{ProgramKind, stored};
+use vitrine_import::path::{is_within, join};
+use vitrine_kubernetes::image::Image;
+use vitrine_machine::docker::{
+    BRIDGE, Definition, DockerError, EPHEMERAL_PORT, EntryPoint, Outcome, Port, Status, Surroundings,
+    check_name, source_path,
+};
 use vitrine_shell::options::Options;
-use vitrine_shell::{Flow, Run, boxed};
+use vitrine_shell::{Flow, Host, Run, boxed};
 
-/// The options that take a value, separated by spaces.
-const VALUED: &str = "name p publish v volume mount volumes-from e env net network network-alias net-alias link ip \
-                      h hostname restart w workdir entrypoint u user l label expose platform pull log-opt log-driver";
-/// The options with a value that are accepted, but have no effect here.
+/// The options that are accepted, but have no effect here.
 const IGNORED: &str = "m memory memory-swap cpus sysctl ulimit cap-add add-host health-cmd health-interval \
                        health-retries health-timeout";
-const FLAGS: &str = "d detach i interactive t tty rm P publish-all privileged init";
-/// The images that are used for their shell.
-const SYSTEM_IMAGES: [&str; 4] = ["alpine", "busybox", "debian", "ubuntu"];
+/// What an import counts against the shell's limit on work, in bytes of text.
+pub const IMPORT_COST: usize = 1 << 20;
 const CONTAINERS_MAX: usize = 64;
 
 /// Whether a container's output goes to the terminal or to its log.
@@ -34,29 +34,11 @@ pub enum Mode {
     Detached,
 }
 
-/// Completes a command as the image's entry point does.
-pub fn image_command(image: &str, words: &[String]) -> Run<Vec<String>> {
-    let repository = image.trim_start_matches("docker.io/").trim_start_matches("library/");
-    let repository = repository.split([':', '@']).next().unwrap_or_default();
-    let is_official = matches!(repository, "redis" | "valkey/valkey");
-    let is_system = SYSTEM_IMAGES.contains(&repository);
-    let has_redis = ["redis", "valkey"].iter().any(|name| file_name(repository).starts_with(name));
-    let has_program = words.first().is_some_and(|word| !word.starts_with('-') && !word.ends_with(".conf"));
-
-    match has_program {
-        true if has_redis || is_system => Ok(words.to_vec()),
-        false if is_official => Ok([&["redis-server".to_owned()], words].concat()),
-        false if is_system => Ok(vec!["sh".into()]),
-        _ if has_redis => Err(format!(
-            "The image {image} is not simulated here. Use the image redis, with the settings after it: \
-             redis --appendonly yes"
-        )
-        .into()),
-        _ => {
-            Err(format!("The image {image} is not simulated. Skip it, and use redis-cli as the client.")
-                .into())
-        }
-    }
+/// The server that an image's scripts start.
+pub struct Generated {
+    pub conf: String,
+    /// Its `dir`.
+    pub folder: String,
 }
 
 /// Returns true for a command that only keeps its container running.
@@ -67,105 +49,126 @@ fn is_idle(command: &[String]) -> bool {
 }
 
 impl Shell {
-    pub(super) async fn docker_run(&mut self, verb: &str, args: &[String]) -> Run {
-        let options = Options::leading(args, &format!("{VALUED} {IGNORED}"));
-        self.workspace.borrow_mut().starts.has_used_docker = true;
-        let created = self.define(&options).and_then(|container| self.create(container));
-        let mode = if options.has("d detach") { Mode::Detached } else { Mode::Attached };
-        let container = match created {
-            Ok(container) => container,
-            Err(why) => {
-                self.fail_client(&options.rest);
-                return Err(why);
-            }
-        };
-
-        if verb == "run" {
-            let result = boxed(|| self.start_container(&container, mode)).await;
-            if !matches!(result, Ok(0)) {
-                // Free the name, so that the user can repeat the line after following the advice.
-                self.remove_container(&container)?;
-                return result;
-            }
-        }
-        if mode == Mode::Detached || verb == "create" {
-            self.print(&format!("{}\n", id_of(&container.name)))?;
-        }
-        Ok(0)
-    }
-
-    /// Builds a container's definition from the options of `docker run`.
-    fn define(&self, options: &Options<'_>) -> Run<Container> {
-        options.only("docker run", &format!("{VALUED} {IGNORED} {FLAGS}"))?;
+    /// Creates the container of `docker run` or `docker create`.
+    pub(super) fn create_from(
+        &mut self,
+        definition: &Definition,
+        options: &Options<'_>,
+    ) -> Outcome<Container> {
         if options.has(IGNORED) {
             self.note(
                 "Limits, health checks and host settings are ignored. Type :help host or :help supervise",
             );
         }
-        let (image, args) = options.rest.split_first().ok_or("Add an image: docker run -d redis")?;
-        let mut words = Vec::from_iter(options.value("entrypoint").map(String::from));
-        words.extend_from_slice(args);
-
-        let taken = self.containers();
-        let free = (1..=taken.len() + 1)
-            .map(|n| format!("container-{n}"))
-            .find(|name| taken.iter().all(|other| other.name != *name));
-        let name = options.value("name").map(String::from).or(free).unwrap_or_default();
-
-        let mut ports: Vec<String> = options.values("p publish").map(String::from).collect();
-        ports.extend(options.has("P publish-all").then(|| DEFAULT_PORT.to_string()));
-        for link in options.values("link") {
+        for link in &definition.links {
             self.container(link.split(':').next().unwrap_or(link))?;
         }
 
+        let mut definition = definition.clone();
+        if definition.name.is_empty() {
+            let taken = self.containers();
+            let mut names = (1..=taken.len() + 1).map(|number| format!("container-{number}"));
+            definition.name = names.find(|name| taken.iter().all(|it| it.name != *name)).unwrap_or_default();
+        }
+        let container = self.container_of(&definition, None)?;
+        self.create(container)
+    }
+
+    /// Returns the container for a definition. `generated` is the result of its image's scripts, if they have run.
+    pub(super) fn container_of(
+        &mut self,
+        definition: &Definition,
+        generated: Option<Generated>,
+    ) -> Run<Container> {
+        let image = &definition.image;
+        let (command, generated) = match definition.entry_point() {
+            _ if generated.is_some() => (Vec::new(), generated),
+            EntryPoint::Command(command) => (command, None),
+            EntryPoint::Scripts => (Vec::new(), Some(self.run_scripts(definition)?)),
+            EntryPoint::Unknown => {
+                let why =
+                    format!("The image {image} is not simulated. Skip it, and use redis-cli as the client.");
+                return Err(why.into());
+            }
+        };
+        if definition.mounts.iter().any(|mount| mount.source == MountSource::Memory) {
+            return Err("tmpfs is not simulated in the terminal. Remove it.".into());
+        }
+
+        // An anonymous volume has no source, and needs no mount.
+        let mounts = definition.mounts.iter();
+        let mounts = mounts
+            .filter_map(|it| Some(Mount { source: source_path(&it.source)?, target: it.target.clone() }));
+        let network = if definition.network.is_empty() { BRIDGE } else { &definition.network };
+        let (conf, folder) = generated.map(|it| (it.conf, it.folder)).unzip();
         Ok(Container {
-            node: name.clone(),
-            name,
+            name: definition.name.clone(),
+            node: definition.name.clone(),
             image: image.clone(),
-            folder: join("/data", options.value("w workdir").unwrap_or_default()),
-            mounts: self.mounts_of(options)?,
-            ports: self.ports_of(&ports)?,
-            networks: vec![options.value("net network").unwrap_or(BRIDGE).to_owned()],
-            ip: options.value("ip").unwrap_or_default().to_owned(),
-            aliases: options.values("network-alias net-alias h hostname").map(String::from).collect(),
-            links: options.values("link").map(String::from).collect(),
-            restart: options.value("restart").unwrap_or_default().to_owned(),
-            is_ephemeral: options.has("rm"),
-            process: Process {
-                command: image_command(image, &words)?,
-                variables: self.variables_of(options),
-                conf: None,
-            },
+            folder: join(Image::of(image).folder(), folder.as_ref().unwrap_or(&definition.folder)),
+            mounts: mounts.collect(),
+            ports: self.ports_of(&definition.ports)?,
+            networks: vec![network.to_owned()],
+            ip: definition.ip.clone(),
+            aliases: definition.aliases.clone(),
+            links: definition.links.clone(),
+            restart: definition.restart.clone(),
+            is_ephemeral: definition.is_ephemeral,
+            process: Process { command, variables: definition.variables.clone(), conf },
             ..Container::default()
         })
     }
 
-    /// Parses mappings of the form `[[IP:]HOST:]INNER`.
-    pub(super) fn ports_of(&self, mappings: &[String]) -> Run<Vec<Port>> {
+    /// Runs the scripts of a container's image in the container model.
+    fn run_scripts(&mut self, definition: &Definition) -> Run<Generated> {
+        self.spend(IMPORT_COST)?;
+        let files = self.files();
+        let texts_at = |folder: &str| {
+            let texts = files.iter().filter(|(path, file)| {
+                matches!(file.source, Source::Draft | Source::Text(_)) && is_within(path, folder)
+            });
+            let text_of = |path: &String| String::from_utf8(self.read(path).ok()?).ok();
+            texts
+                .filter_map(|(path, _)| Some((path.strip_prefix(folder)?.to_owned(), text_of(path)?)))
+                .collect()
+        };
+
+        let containers =
+            self.containers().into_iter().flat_map(|it| [vec![it.name, it.service], it.aliases].concat());
+        let links = definition.links.iter().flat_map(|link| link.split(':')).map(String::from);
+        let nodes = self.servers().into_iter().map(|server| server.entry.name);
+        let host_names = containers.chain(links).chain(nodes).filter(|name| !name.is_empty()).collect();
+
+        let spec = definition.server(&Surroundings { texts_at: &texts_at, host_names }).map_err(|why| {
+            format!("{why}\nOr use the image redis, with the settings after it: redis --appendonly yes")
+        })?;
+        if let Some(why) = spec.container.start_failure {
+            return Err(why.into());
+        }
+        let is_sentinel = spec.program == ProgramKind::Sentinel;
+        let conf = if is_sentinel { stored::for_sentinel(&spec.conf) } else { spec.conf.to_string() };
+        Ok(Generated { conf, folder: spec.container.data_dir.unwrap_or_default() })
+    }
+
+    /// Parses published ports, and assigns the host's where they name none.
+    fn ports_of(&self, mappings: &[String]) -> Run<Vec<Port>> {
         let taken: Vec<Port> = self.containers().into_iter().flat_map(|container| container.ports).collect();
         let mut free = (EPHEMERAL_PORT..u16::MAX).filter(|port| taken.iter().all(|used| used.host != *port));
-        let mut parse = |mapping: &str| {
-            let mut parts = mapping.trim_end_matches("/tcp").rsplit(':');
-            let inner = parts.next()?.parse().ok()?;
-            Some(match parts.next() {
-                None | Some("") => Port { host: free.next()?, inner, is_assigned: true },
-                Some(port) => Port { host: port.parse().ok()?, inner, is_assigned: false },
-            })
-        };
         let invalid =
             |mapping| format!("Cannot publish `{mapping}`. Write single ports, such as 6380:6379").into();
-        mappings.iter().map(|mapping| parse(mapping).ok_or_else(|| invalid(mapping))).collect()
+        mappings
+            .iter()
+            .map(|mapping| Port::parse(mapping, &mut free).ok_or_else(|| invalid(mapping)))
+            .collect()
     }
 
     /// Registers a container, and returns it with its address.
-    pub(super) fn create(&self, mut container: Container) -> Run<Container> {
+    pub(super) fn create(&self, mut container: Container) -> Outcome<Container> {
         let name = &container.name;
         check_name(name)?;
         let others = self.containers();
         if others.iter().any(|other| other.name == *name) {
-            return Err(
-                format!("The container name {name} is already in use. Type docker rm -f {name}").into()
-            );
+            return Err(DockerError::NameInUse(name.clone()).into());
         }
         if others.len() >= CONTAINERS_MAX {
             return Err(format!(
@@ -183,9 +186,9 @@ impl Shell {
     }
 
     /// Runs a container's command until it has ended or has started its server.
-    pub(super) async fn start_container(&mut self, container: &Container, mode: Mode) -> Run {
+    pub(super) async fn start_container(&mut self, container: &Container, mode: Mode) -> Outcome {
         for port in container.ports.iter().filter(|_| !container.uses_host_network()) {
-            self.require_free_port(port.host)?;
+            self.require_free_port(port.host).map_err(|_| DockerError::PortAllocated(port.host))?;
         }
         self.record(container, Status::Running);
         if is_idle(&container.process.command) {
@@ -217,7 +220,7 @@ impl Shell {
                 _ => {}
             }
         }
-        result
+        Ok(result?)
     }
 
     async fn run_main_process(&mut self, container: &Container) -> Run {

@@ -1,17 +1,24 @@
-//! Detects when a runbook's `docker compose up` might create other containers than the simulated ones.
+//! Runs a runbook's `docker compose up`, and detects when it might create other containers than the simulated
+//! ones.
 //!
 //! The servers were imported from one Compose file, the *opened* file, and `environment` follows its variables.
 //! Another `-f`, an unknown `.env` or variable, or an incompatible image could change the real result, so
 //! each makes the check incomplete.
 
-use super::volumes::data_mount;
+use super::volumes::{AnonymousVolumes, data_mount};
 use crate::shell::Shell;
+use crate::tools::processes::machines::Until;
 use crate::words::{clipped, file_name};
+use crate::workspace::hosts::resolve_each;
 use vitrine_collections::OrdSet;
+use vitrine_core::sim::World;
 use vitrine_core::sim::model::{MountSource, Platform};
+use vitrine_core::sim::supervisor::Health;
 use vitrine_import::word_list::is_in;
 use vitrine_kubernetes::image::{Family, Image};
+use vitrine_machine::docker::{Frontend, grace_of};
 use vitrine_report::NodeId;
+use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
 /// The files that Compose reads without `-f`.
@@ -24,14 +31,67 @@ pub(in crate::tools) fn is_compose_file(name: &str) -> bool {
     name.contains("compose") && (name.ends_with(".yml") || name.ends_with(".yaml"))
 }
 
-/// The program that has received a command. Compose names services, and has other defaults.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Frontend {
-    Docker,
-    Compose,
-}
-
 impl Shell {
+    pub(super) async fn compose_up(&mut self, options: &Options<'_>) -> Run {
+        if !options.has("d detach wait no-start") && self.backgrounds == 0 {
+            return Err("Without `-d`, `docker compose up` does not return. Add `-d`.".into());
+        }
+        let (named, unknown) = resolve_each(&self.rehearsal, &options.rest, |name| {
+            self.containers(Frontend::Compose, &[name.to_owned()])
+        });
+        let nodes = if options.rest.is_empty() { self.containers(Frontend::Compose, &[])? } else { named };
+        self.require_managed(&nodes)?;
+
+        let status = if nodes.is_empty() { 0 } else { self.start_services(&nodes, options).await? };
+        unknown.map(|()| status)
+    }
+
+    /// Refuses the containers that no Compose project has.
+    pub(super) fn require_managed(&self, nodes: &[NodeId]) -> Run<()> {
+        if nodes.iter().any(|node| self.rehearsal.containers.created.contains_key(node)) {
+            return Err("Compose does not manage a container from `docker run`. Use `docker` for it.".into());
+        }
+        Ok(())
+    }
+
+    /// Starts these nodes and their dependencies, and first recreates those whose definitions have changed.
+    async fn start_services(&mut self, nodes: &[NodeId], options: &Options<'_>) -> Run {
+        let grace = grace_of(options)?;
+        let mut all = if options.has("no-deps") { Vec::new() } else { self.dependencies(nodes)? };
+        all.extend(nodes);
+
+        // A removed container is created from the current definition in any case.
+        let mut created = all.clone();
+        created.retain(|&node| !options.has("no-recreate") || self.is_removed(node));
+        self.use_changed_variables(&created, grace).await?;
+        self.use_edited_image(&created, grace).await?;
+        if options.has("force-recreate") {
+            self.stop(nodes, grace).await?;
+            self.discard_containers(nodes, AnonymousVolumes::Kept)?;
+        }
+
+        if options.has("no-start") {
+            self.rehearsal.containers.removed.retain(|node| !all.contains(node));
+            return Ok(0);
+        }
+        // Without `--wait`, Compose succeeds even if a server exits immediately.
+        match self.start(&all, Until::Started).await? {
+            _ if !options.has("wait") => Ok(0),
+            0 => self.wait_until_healthy(nodes).await,
+            status => Ok(status),
+        }
+    }
+
+    /// Waits for the first result of each health check. The status is 1 if a container is unhealthy.
+    async fn wait_until_healthy(&mut self, nodes: &[NodeId]) -> Run {
+        let has = |world: &World, health| {
+            let mut views = nodes.iter().filter_map(|&node| world.supervisor_view(world.name_of_host(node)));
+            views.any(|view| view.health == Some(health))
+        };
+        self.rehearsal.wait_until(u64::MAX, |world| !has(world, Health::Starting)).await?;
+        Ok(i32::from(has(&self.rehearsal.world, Health::Unhealthy)))
+    }
+
     /// Returns whether a path names the Compose file that the nodes came from. If they came from none, any usual
     /// name does.
     fn is_opened_file(&self, path: &str) -> bool {

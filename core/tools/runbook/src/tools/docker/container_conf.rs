@@ -7,13 +7,13 @@
 //! `sed -i` replaces a file with a new inode. If only that file is mounted, this fails inside the container.
 //! On the host it succeeds, but the running container keeps the old file.
 
-use super::volumes::host_path;
 use crate::shell::Shell;
 use crate::words::clipped;
 use crate::workspace::files::{FileContent, Process};
 use crate::workspace::location::{FileKey, HOME, Location, absolute};
 use vitrine_core::sim::marks;
 use vitrine_core::sim::model::{ConfMount, Op, Restored, Storage};
+use vitrine_machine::docker::host_path;
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId};
 use vitrine_shell::Run;

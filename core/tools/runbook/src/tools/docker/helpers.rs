@@ -3,17 +3,16 @@
 //! `docker run --rm -v data:/from alpine tar …` runs its command in the same interpreter, with paths that lead
 //! through the mounts to the host. An *idle* helper comes from `docker create`, and exists only for `docker cp`.
 
-use super::compose::Frontend;
-use super::volumes::host_path;
 use crate::programs::{is_program, reaches_servers};
 use crate::shell::{NAMES_MAX, Scope, Shell};
 use crate::words::file_name;
 use crate::workspace::location::{HELPER_ROOT, Location};
 use vitrine_core::sim::model::Mount;
-use vitrine_import::login::hash_of;
 use vitrine_import::word_list::is_in;
 use vitrine_kubernetes::image::is_server_argument;
-use vitrine_shell::options::Options;
+use vitrine_machine::docker::{
+    Attachment, Definition, DockerError, Frontend, Outcome, container_operand, host_path, id_of,
+};
 use vitrine_shell::{Run, boxed};
 
 /// Returns the host's path for a path in a helper with these mounts.
@@ -38,9 +37,9 @@ fn is_simulated(command: &[String], mounts: &[Mount]) -> bool {
 }
 
 impl Shell {
-    pub(in crate::tools) async fn run_helper(&mut self, options: &Options<'_>, mounts: Vec<Mount>) -> Run {
-        let entrypoint = options.value("entrypoint").filter(|it| !it.is_empty()).map(str::to_owned);
-        let command = Vec::from_iter(entrypoint.into_iter().chain(options.rest[1..].iter().cloned()));
+    pub(super) async fn run_helper(&mut self, definition: &Definition, attachment: &Attachment) -> Run {
+        let command = definition.words();
+        let mounts = definition.mounts.clone();
         self.check_volume_names(&mounts);
         if !is_simulated(&command, &mounts) {
             return Err("This `docker run` is not simulated. It can start a server with `-d --name NAME`, run `redis-cli -h HOST`, or work on mounted files.".into());
@@ -48,10 +47,10 @@ impl Shell {
 
         let mut scope = Scope::new();
         scope.place.clone_from(&self.scope.place);
-        self.files.upgrades.client_image = Some(options.rest[0].clone());
+        self.files.upgrades.client_image = Some(definition.image.clone());
         self.rehearsal.containers.helper = Some(mounts);
-        self.rehearsal.containers.helper_is_on_host_network = options.value("network net") == Some("host");
-        let status = boxed(|| self.attach(scope, Frontend::Docker, options, &command)).await;
+        self.rehearsal.containers.helper_is_on_host_network = definition.network == "host";
+        let status = boxed(|| self.attach(scope, Frontend::Docker, attachment, &command)).await;
         self.files.upgrades.client_image = None;
         self.rehearsal.containers.helper = None;
         status
@@ -67,36 +66,36 @@ impl Shell {
         Ok(())
     }
 
-    pub(in crate::tools) fn create_idle_helper(&mut self, name: Option<&str>, mounts: Vec<Mount>) -> Run {
-        let name = name.map_or_else(|| format!("helper-{}", self.rehearsal.now_us()), str::to_owned);
+    pub(super) fn create_idle_helper(&mut self, definition: &Definition) -> Outcome {
+        let name = match definition.name.as_str() {
+            "" => format!("helper-{}", self.rehearsal.now_us()),
+            name => name.to_owned(),
+        };
         if self.rehearsal.containers.idle_helpers.contains_key(&name) {
-            return self.refuse_used_name();
+            return Err(DockerError::NameInUse(name).into());
         }
         if self.rehearsal.containers.idle_helpers.len() >= NAMES_MAX {
             return Err(format!("A runbook can create at most {NAMES_MAX} containers. Remove some.").into());
         }
 
-        self.check_volume_names(&mounts);
-        self.rehearsal.containers.idle_helpers.insert(name.clone(), mounts);
-        self.print_id(&name)
+        self.check_volume_names(&definition.mounts);
+        self.rehearsal.containers.idle_helpers.insert(name.clone(), definition.mounts.clone());
+        Ok(self.print_id(&name)?)
     }
 
     /// Returns the name of the idle helper with this name or ID.
-    fn idle_helper(&self, name: &str) -> Option<&String> {
+    pub(super) fn idle_helper(&self, name: &str) -> Option<&String> {
         let mut names = self.rehearsal.containers.idle_helpers.keys();
-        names.find(|own| *own == name || hash_of(own.as_bytes()) == name)
+        names.find(|own| *own == name || id_of(own) == name)
     }
 
-    /// Resolves an argument of `docker cp`, if it names an idle helper.
-    pub(in crate::tools) fn location_in_idle_helper(&self, argument: &str) -> Option<Location> {
-        let (name, path) = argument.split_once(':')?;
-        let mounts = self.rehearsal.containers.idle_helpers.get(self.idle_helper(name)?)?;
-        Some(Location { place: self.scope.place.clone(), path: path_on_host(mounts, path) })
-    }
-
-    /// Returns false if no idle helper has this name or ID.
-    pub(in crate::tools) fn remove_idle_helper(&mut self, name: &str) -> bool {
-        let name = self.idle_helper(name).cloned();
-        name.is_some_and(|name| self.rehearsal.containers.idle_helpers.remove(&name).is_some())
+    /// Resolves an operand of `docker cp`, which may name an idle helper.
+    pub(in crate::tools) fn docker_location(&self, operand: &str) -> Result<Location, String> {
+        let Some((name, path)) = container_operand(operand) else { return Ok(self.location(operand)) };
+        let helpers = &self.rehearsal.containers.idle_helpers;
+        Ok(match self.idle_helper(name).and_then(|name| helpers.get(name)) {
+            Some(mounts) => Location { place: self.scope.place.clone(), path: path_on_host(mounts, &path) },
+            None => Location { place: Some(self.container(name)?), path },
+        })
     }
 }

@@ -1,9 +1,10 @@
 //! Docker and Compose in a runbook.
 
-pub(super) mod commands;
 pub(super) mod compose;
 pub(super) mod container_conf;
+mod daemon;
 pub(super) mod environment;
 pub(super) mod helpers;
+mod names;
 pub(super) mod run;
 pub(super) mod volumes;

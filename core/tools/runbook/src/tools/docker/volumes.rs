@@ -2,33 +2,18 @@
 //! (<https://docs.docker.com/engine/storage/volumes/>).
 //!
 //! Data in a named volume or a host folder survives its container, and data in the container's writable layer
-//! does not. A named volume is treated as the host folder `/var/lib/docker/volumes/NAME/_data`. Compose
-//! prefixes volume names with the project's name, which scripts often overlook.
+//! does not. Compose prefixes volume names with the project's name, which scripts often overlook.
 
 use crate::shell::Shell;
 use crate::words::clipped;
-use crate::workspace::location::{FileKey, absolute, is_data_name};
+use crate::workspace::location::{FileKey, is_data_name};
 use vitrine_core::sim::model::{Container, Mount, MountSource};
+use vitrine_machine::docker::volume_path;
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId};
 use vitrine_shell::Run;
-use vitrine_shell::options::Options;
 
 pub const UNKNOWN_MOUNTS: &str = "Whether the data survives depends on volumes that the check does not know. Open your Compose file first.";
-
-fn volume_path(name: &str) -> String {
-    format!("/var/lib/docker/volumes/{name}/_data")
-}
-
-/// Returns where the host has a container's path; `None` if no other container can mount it.
-pub fn host_path(mounts: &[Mount], path: &str) -> Option<String> {
-    let (mount, rest) = Mount::find(mounts, path)?;
-    match &mount.source {
-        MountSource::Volume(name) => Some(volume_path(name) + rest),
-        MountSource::Host(folder) => Some(absolute(folder) + rest),
-        MountSource::Anonymous | MountSource::Memory => None,
-    }
-}
 
 pub fn data_mount(container: &Container) -> Option<&Mount> {
     Some(Mount::find(&container.mounts, container.data_dir.as_ref()?)?.0)
@@ -136,38 +121,30 @@ impl Shell {
         Ok(())
     }
 
-    /// Runs `docker volume`. Removing a server's data volume deletes its files.
-    pub(in crate::tools) fn docker_volume(&mut self, args: &[String]) -> Run {
-        let options = Options::of(args, "");
-        let names = match options.rest.split_first().map(|(verb, names)| (verb.as_str(), names)) {
-            Some(("ls" | "inspect", _)) => return self.run_read_only("docker volume"),
-            Some(("create", [name])) if args.len() == 2 => return self.print(&format!("{name}\n")),
-            Some(("rm" | "remove", names)) if self.rehearsal.knows_containers() => names,
-            _ => return Err(UNKNOWN_MOUNTS.into()),
-        };
-
-        let mut unknown = Ok(0);
-        for name in names {
-            let source = MountSource::Volume(self.volume_named(name)?);
-            let users = self.rehearsal.containers_where(|it| it.mounts.iter().any(|it| it.source == source));
-            if !users.iter().all(|&node| self.is_removed(node)) {
-                return self.fail(
-                    format!("remove {name}: volume is in use"),
-                    "Remove its container first.",
-                    1,
-                );
-            } else if users.is_empty() {
-                self.rehearsal.note_unknown(name);
-                unknown =
-                    Err(format!("No server uses the volume `{}`. Check its name.", clipped(name, 1)).into());
-            }
-            for node in users {
-                if data_mount(self.rehearsal.container(node)).is_some_and(|it| it.source == source) {
-                    self.remove_data(node)?;
-                }
-            }
-            self.remove_created(&self.location(&volume_path(name)))?;
+    /// Returns the nodes whose containers mount a volume, or did until they were removed.
+    pub(super) fn nodes_with_volume(&self, name: &str) -> Run<Vec<NodeId>> {
+        if !self.rehearsal.knows_containers() {
+            return Err(UNKNOWN_MOUNTS.into());
         }
-        unknown
+        let source = MountSource::Volume(self.volume_named(name)?);
+        Ok(self.rehearsal.containers_where(|it| it.mounts.iter().any(|it| it.source == source)))
+    }
+
+    /// Removes a volume. If it has a server's data, that server loses its files.
+    pub(super) fn remove_volume(&mut self, name: &str) -> Run<()> {
+        let nodes = self.nodes_with_volume(name)?;
+        let source = MountSource::Volume(self.volume_named(name)?);
+        for &node in &nodes {
+            if data_mount(self.rehearsal.container(node)).is_some_and(|it| it.source == source) {
+                self.remove_data(node)?;
+            }
+        }
+        self.remove_created(&self.location(&volume_path(name)))?;
+
+        if nodes.is_empty() {
+            self.rehearsal.note_unknown(name);
+            return Err(format!("No server uses the volume `{}`. Check its name.", clipped(name, 1)).into());
+        }
+        Ok(())
     }
 }

@@ -10,7 +10,6 @@
 //! and its files have names such as `dump-1.rdb`, so the usual folders and names are accepted for it.
 
 use crate::shell::Shell;
-use crate::tools::docker::volumes::host_path;
 use crate::words::{clipped, file_name, names};
 use crate::workspace::files::Entry;
 use crate::workspace::hosts::has_process;
@@ -22,6 +21,7 @@ use vitrine_core::sim::model::{Mount, MountSource};
 use vitrine_core::sim::world::World;
 use vitrine_import::word_list::is_in;
 use vitrine_kubernetes::path::join;
+use vitrine_machine::docker::host_path;
 use vitrine_report::NodeId;
 use vitrine_shell::matches_glob;
 

@@ -192,21 +192,16 @@ impl Shell {
 
     /// Parses a path with an optional `HOST:` or `CONTAINER:` prefix.
     pub(super) fn remote_location(&self, program: &str, text: &str) -> Result<Location, String> {
-        if let Some(location) = self.location_in_idle_helper(text).filter(|_| program == "docker") {
-            return Ok(location);
-        }
         let place = match (program, text.split_once(':')) {
             ("scp" | "rsync", Some((host, _))) => {
                 Place::named(&self.rehearsal, host.rsplit('@').next().unwrap_or(host))?
             }
-            ("docker" | "kubectl", Some((container, _))) => self.container(container)?,
+            ("docker", _) => return self.docker_location(text),
+            ("kubectl", Some((container, _))) => self.container(container)?,
             _ => return Ok(self.location(text)),
         };
         let path = text.split_once(':').map_or(text, |(_, path)| path);
-        // `docker cp` starts at the container's root (https://docs.docker.com/reference/cli/docker/container/cp/).
-        let path =
-            if program == "docker" { vitrine_kubernetes::path::join("/", path) } else { normalized(path) };
-        Ok(Location { place: Some(place), path })
+        Ok(Location { place: Some(place), path: normalized(path) })
     }
 
     /// Returns the length of a file on a node's disk, in bytes.

@@ -45,11 +45,6 @@ impl Processes for Shell {
 }
 
 impl Shell {
-    /// Sends a signal as the operator. The status is 1 if no node has a process.
-    pub(in crate::tools) fn signal(&mut self, nodes: &[NodeId], signal: &str) -> Run {
-        self.send_signal(nodes, signal, Sender::Operator)
-    }
-
     pub(in crate::tools) fn send_signal(&mut self, nodes: &[NodeId], signal: &str, sender: Sender) -> Run {
         processes::send_signal(self, nodes, signal.parse()?, sender)
     }
