@@ -22,9 +22,6 @@ const ON_CALL_DATA: &str = "vitrine_protocol::on_call::";
 pub const TOOL_DATA: [&str; 3] = [AUDIT_DATA, RUNBOOK_DATA, ON_CALL_DATA];
 
 const RUNBOOK_FOR_PAGE: &str = "vitrine_cli::page::tools::runbook::";
-/// The terminal uses these too, and needs nothing else of a container.
-const CLI_OPTIONS: &str = "vitrine_kubernetes::container::redis_cli::options::";
-const CLI_FORMATS: &str = "vitrine_kubernetes::container::redis_cli::format::";
 
 const ENGINE: &[Part] = &[
     Part {
@@ -36,6 +33,7 @@ const ENGINE: &[Part] = &[
         name: "audit",
         paths: &[
             "vitrine_audit::",
+            "vitrine_failures::",
             "vitrine_experiment::",
             AUDIT_DATA,
             "vitrine_runbook::audit::",
@@ -62,19 +60,12 @@ const ENGINE: &[Part] = &[
             "core::ptr::drop_in_place::<vitrine_core::sim::machines::net::records::Records",
             "core::ptr::drop_in_place::<vitrine_kubernetes::manifest::Manifest",
         ],
-        except: &[
-            "vitrine_core::sim::platforms::kubernetes::Pods::pods_are_starting",
-            CLI_OPTIONS,
-            CLI_FORMATS,
-        ],
+        except: &["vitrine_core::sim::platforms::kubernetes::Pods::pods_are_starting"],
     },
     Part { name: "terminal", paths: &["vitrine_session::shell::"], except: &[] },
+    Part { name: "machine", paths: &["vitrine_machine::"], except: &[] },
     // Pods need the next two parts, and neither the runbook check nor the import.
-    Part {
-        name: "shell",
-        paths: &["vitrine_shell::", "regex_lite::", CLI_OPTIONS, CLI_FORMATS],
-        except: &[],
-    },
+    Part { name: "shell", paths: &["vitrine_shell::", "regex_lite::"], except: &[] },
     Part { name: "yaml", paths: &["serde_saphyr::", "granit_parser::", "annotate_snippets::"], except: &[] },
     Part { name: "runbook", paths: &["vitrine_runbook::", RUNBOOK_FOR_PAGE, RUNBOOK_DATA], except: &[] },
     Part {

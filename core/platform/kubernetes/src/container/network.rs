@@ -5,12 +5,12 @@
 //! an error for a use that is not simulated.
 
 use super::process::Process;
-use super::programs::duration_us;
 use super::{Answer, Effect, Request};
 use crate::SECOND_US;
 use std::net::IpAddr;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
+use vitrine_shell::programs::time::duration_us;
 
 pub const NETWORK_PROGRAMS: &str = "dig getent host hostname nc nslookup ping wait-for-port";
 pub const NAME_SERVER: &str = "10.96.0.10";

@@ -18,7 +18,6 @@ use vitrine_shell::filters::{FILTERS, filter};
 use vitrine_shell::options::Options;
 use vitrine_shell::programs::files::{cd, cd_operand};
 use vitrine_shell::programs::text::{self, TEXT_PROGRAMS};
-pub use vitrine_shell::programs::time::duration_us;
 use vitrine_shell::programs::time::sleep_us;
 use vitrine_shell::streams::{Reader, Sink};
 use vitrine_shell::{Builtins, Halt, Host, Run, Scripts, boxed, is_builtin};

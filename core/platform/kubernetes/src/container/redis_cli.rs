@@ -3,7 +3,6 @@
 //! The image decides which options the program has. Each connection and each command is a request to the runtime.
 
 use super::process::Process;
-use super::programs::duration_us;
 use super::{Access, Answer, Effect, Request};
 use crate::image::Family;
 use vitrine_node::resp::Value;
@@ -11,6 +10,7 @@ use vitrine_shell::programs::redis::{
     self, Client, Command, Diagnostic, Feature, Format, Invocation, Mode, Redirect, Refusal, Reply,
     command_of, port_of, setup_commands,
 };
+use vitrine_shell::programs::time::duration_us;
 use vitrine_shell::{Host, Run};
 
 /// A run of redis-cli.

@@ -6,13 +6,14 @@
 //! replaces its shell, and `gets_signals` carries the result.
 
 use super::process::Process;
-use super::programs::{duration_us, is_among};
+use super::programs::is_among;
 use crate::image::SHELLS;
 use crate::path::file_name;
 use std::rc::Rc;
 use vitrine_shell::errno::NOT_FOUND;
 use vitrine_shell::options::Options;
 use vitrine_shell::programs::text::printenv;
+use vitrine_shell::programs::time::duration_us;
 use vitrine_shell::syntax::{Kind, Statement, is_name};
 use vitrine_shell::{Configure, Flow, Halt, Host, Run, ScriptSource, Scripts, ShellCall, parse_script};
 
