@@ -57,7 +57,7 @@ fn files_follow_their_mounts() {
             ("cp -r /conf c; cp -r /conf/. c; ls c", "a.conf\nfail.sh\n"),
             (
                 "touch /conf/b 2>&1; sed -i d /conf/a.conf; echo $?",
-                "touch: '/conf/b': Read-only file system\n4\n",
+                "touch: cannot touch '/conf/b': Read-only file system\n4\n",
             ),
             ("echo >>/conf/a.conf; echo $?; echo | tee /conf/b >/dev/null; echo $?", "1\n1\n"),
             ("cat none /conf/a.conf; echo $?; grep a none; echo $?; cat <none; echo $?", "port 1\n1\n2\n1\n"),
