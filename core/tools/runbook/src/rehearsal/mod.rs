@@ -13,7 +13,9 @@
 mod containers;
 mod phases;
 mod report;
+mod source;
 mod stand_ins;
+mod unsimulated;
 mod variation;
 
 use crate::containers::Containers;
@@ -37,7 +39,7 @@ use vitrine_core::sim::world::World;
 use vitrine_experiment::experiment::{Budget, Experiment, Tool, advance};
 use vitrine_import::incoming::Originals;
 use vitrine_import::outgoing::Secrets;
-use vitrine_report::runbook::{CheckedGoal, Finding, GoalKind, Line, LineNumber, Progress, Topic};
+use vitrine_report::runbook::{CheckedGoal, Finding, GoalKind, Line, LineNumber, Need, Progress, Topic};
 use vitrine_report::{Level, NodeId, SECOND_US};
 use vitrine_shell::{Halt, Run};
 
@@ -138,6 +140,8 @@ pub struct Rehearsal {
     pub variation: Variation,
     /// The values that the user has supplied, and the names that the run has looked up.
     pub stand_ins: StandIns,
+    /// The inputs that the script has asked for so far.
+    pub needs: Vec<Need>,
     pub declarations: Declarations,
     pub containers: Containers,
     /// The first line that was not simulated.
@@ -211,6 +215,7 @@ impl Rehearsal {
             goals: Vec::new(),
             journal: Journal::default(),
             judge,
+            needs: runbook.script_inputs.optional.clone(),
             coverage: Coverage::new(runbook),
             variation,
             stand_ins: StandIns::default(),
@@ -252,8 +257,8 @@ impl Rehearsal {
     }
 
     /// Adds a note on something that the check takes for granted. The report of a passed check lists these.
-    pub fn assume(&mut self, topic: Topic, text: String, advice: &str) {
-        let text = self.with_location(text);
+    pub fn assume(&mut self, topic: Topic, text: impl Into<String>, advice: &str) {
+        let text = self.with_location(text.into());
         if !self.assumptions.contains(&text) && self.assumptions.len() < FINDINGS_MAX {
             self.assumptions.push(text.clone());
         }

@@ -4,8 +4,6 @@
 //! They are here because they need the runbook's clock, files or logins. `vitrine_shell` has the other
 //! builtins. `runbook_builtin` is the entry point, and returns the exit status. An error with a text means
 //! that the command cannot be simulated.
-//!
-//! The file ends with helpers that all tools use, such as `assume` and `output_matters`.
 
 use super::Shell;
 use crate::programs::{is_program, is_runbook_builtin};
@@ -128,7 +126,7 @@ impl Shell {
     }
 
     fn print_as_root(&mut self, answer: &str) -> Run {
-        self.assume("The check assumes that the script runs as root.", "");
+        self.rehearsal.assume(Topic::Script, "The check assumes that the script runs as root.", "");
         self.print(answer)
     }
 
@@ -136,7 +134,7 @@ impl Shell {
     fn alias(&mut self, definition: &str) -> Run {
         let (name, text) = definition.split_once('=').ok_or("Write `alias NAME='COMMAND'`.")?;
         let is_script = self.runbook.source.first().is_some_and(|line| line.code.starts_with("#!"));
-        if is_script && !self.mentions("expand_aliases") {
+        if is_script && !self.rehearsal.mentions("expand_aliases") {
             return Err("bash does not expand aliases in a script. Write a function.".into());
         }
 
@@ -208,34 +206,6 @@ impl Shell {
         match is_top_level.then(|| self.login_scopes.pop()).flatten() {
             Some(scope) => self.scope = scope,
             None => return Err(Halt::Exit(status)),
-        }
-        Ok(0)
-    }
-
-    /// Reports an assumption that the check makes because it cannot see the real machine.
-    pub fn assume(&mut self, text: impl Into<String>, advice: &str) {
-        self.rehearsal.assume(Topic::Script, text.into(), advice);
-    }
-
-    /// Returns whether the script consumes the current command's output, rather than only displaying it.
-    pub fn output_matters(&self) -> bool {
-        self.streams.reader(1).is_some_and(|reader| *reader != Reader::Viewer)
-    }
-
-    /// Returns whether another command reads that output directly, rather than from a file.
-    pub fn output_is_read(&self) -> bool {
-        self.output_matters() && !matches!(self.streams.reader(1), Some(Reader::File(_)))
-    }
-
-    /// Handles output that is not simulated. Fails if the script could depend on it.
-    pub fn print_unknown(&mut self, program: &str) -> Run {
-        if let Some(Reader::File(path)) = self.streams.reader(1) {
-            let path = path.clone();
-            self.streams.untracked.insert(path);
-        } else if self.output_matters() {
-            return Err(
-                format!("The output of `{program}` is not simulated. Write the value instead.").into()
-            );
         }
         Ok(0)
     }

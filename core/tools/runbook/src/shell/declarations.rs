@@ -7,11 +7,11 @@
 //! Throughout, `why` is the message with which the simulation has failed.
 
 use super::Shell;
-use crate::declarations::{MEANS, Suggestion, UNRELATED, Usage};
-use crate::inputs::VALUES_MAX;
+use super::output::Output;
+use crate::declarations::{MEANS, UNRELATED, Usage};
 use crate::programs::{is_program, reaches_servers};
 use crate::words::{clipped, file_name};
-use vitrine_report::runbook::{LINE_PREFIX, LineNumber, Need, NeedKind, var_option};
+use vitrine_report::runbook::LINE_PREFIX;
 use vitrine_shell::syntax::{Command, Kind, Statement};
 use vitrine_shell::{Flow, Host, Run};
 
@@ -27,7 +27,7 @@ impl Shell {
         let is_plain = |word: &&str| {
             word.starts_with(char::is_alphabetic)
                 && word.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c))
-                && self.mentions(word)
+                && self.rehearsal.mentions(word)
         };
         let is_known = is_program(program) || crate::programs::is_runbook_builtin(program);
         let words = args[1..].iter().map(String::as_str).take(2).take_while(is_plain);
@@ -56,7 +56,8 @@ impl Shell {
         // line's declaration cannot replace it.
         let failed_inside = declarations.is_passed_on(&why);
         // A line's declaration cannot replace two different commands, as in `docker run $(lookup)`.
-        let first_words = Vec::from_iter(args.iter().take(2).take_while(|word| self.mentions(word)).cloned());
+        let first_words =
+            Vec::from_iter(args.iter().take(2).take_while(|word| self.rehearsal.mentions(word)).cloned());
         let is_line_taken = usage != Usage::Output
             && declarations.readers.get(&line).is_some_and(|other| *other != first_words)
             && !first_words.is_empty();
@@ -179,56 +180,5 @@ impl Shell {
             self.forget_missing_files();
         }
         is_skipped
-    }
-
-    /// Reports a part of a line that is not simulated, unless the line is declared unrelated.
-    pub fn doubt(&mut self, line: LineNumber, why: &str) {
-        let declarations = &mut self.rehearsal.declarations;
-        if declarations.excuses_line(line) {
-            return;
-        }
-        declarations.suggest(why, vec![format!("{LINE_PREFIX}{line}")], Usage::Syntax);
-        let current = std::mem::replace(&mut self.rehearsal.line, line);
-        self.report_unsimulated(why);
-        self.rehearsal.line = current;
-    }
-
-    /// Reports that the current line was not simulated, with the options that declare it.
-    pub(super) fn report_unsimulated(&mut self, why: &str) {
-        let lacks_value = self.runbook.placeholders.iter().any(|it| it.missing && why.contains(&it.name));
-        // A command that asks for a specific input is about Redis, so do not suggest declaring it unrelated.
-        let is_request = self.rehearsal.stand_ins.request.borrow().as_deref() == Some(why);
-        let suggestion = self.rehearsal.declarations.suggestion.take();
-        let suggestion = suggestion.filter(|it| it.usage == Usage::Status || !is_request);
-        let Some(Suggestion { names, usage, .. }) =
-            suggestion.filter(|it| it.why == why && !it.names.is_empty() && !lacks_value)
-        else {
-            return self.rehearsal.report_unchecked(why);
-        };
-
-        let option = |value| names.iter().map(|name| var_option(name, value)).collect::<Vec<_>>().join(" ");
-        let unrelated = format!("If this does not affect Redis, declare `{}`.", option(UNRELATED));
-        let (hint, advice) = match usage {
-            Usage::Syntax => (UNRELATED, unrelated),
-            Usage::Step => (
-                "unrelated, or means COMMAND",
-                format!("{unrelated} If it does, declare how, as in `{}`.", option("means :restart NODE")),
-            ),
-            Usage::Status => (
-                "means true, or means false",
-                format!("You can declare its status: `{}`, or `means false`.", option("means true")),
-            ),
-            Usage::Output => {
-                ("means echo VALUE", format!("You can declare its output: `{}`.", option("means echo VALUE")))
-            }
-        };
-
-        for name in &names {
-            if self.needs.len() < VALUES_MAX && self.needs.iter().all(|need| need.name != *name) {
-                let need = Need::new(NeedKind::Declaration, name, self.rehearsal.line, true);
-                self.needs.push(Need { hint: hint.into(), ..need });
-            }
-        }
-        self.rehearsal.report_unchecked(&format!("{why} {advice}"));
     }
 }

@@ -6,6 +6,7 @@
 //!
 //! `Halt::Unclear` means that one command cannot be simulated, and `Halt::Over` ends the run.
 
+use super::output::Output;
 use super::{NAMES_MAX, Shell, TIMED_OUT};
 use crate::programs::is_runbook_builtin;
 use crate::rehearsal::Exit;
@@ -211,7 +212,7 @@ impl Host for Shell {
         }
         self.output.clear();
         if !self.skips_unrelated(statement, &why) {
-            self.report_unsimulated(&why);
+            self.rehearsal.report_unsimulated(&why);
         }
         Ok(0)
     }
@@ -346,7 +347,7 @@ impl Shell {
         self.rehearsal.stand_ins.unknown.take();
         self.has_started_server = name.ends_with("-server") || name.ends_with("-sentinel");
         if let Some(Exit { line, .. }) = self.background.take_if(|_| name != "wait") {
-            self.doubt(line, NO_BACKGROUND);
+            self.rehearsal.doubt(line, NO_BACKGROUND);
         }
     }
 

@@ -87,9 +87,11 @@ impl Shell {
 
     fn record_need(&mut self, kind: NeedKind, name: &str, missing: bool) {
         let line = self.rehearsal.line;
-        match self.needs.iter().position(|need| need.kind == kind && need.name == name) {
-            Some(at) => self.needs[at].missing |= missing,
-            None if self.needs.len() < VALUES_MAX => self.needs.push(Need::new(kind, name, line, missing)),
+        match self.rehearsal.needs.iter().position(|need| need.kind == kind && need.name == name) {
+            Some(at) => self.rehearsal.needs[at].missing |= missing,
+            None if self.rehearsal.needs.len() < VALUES_MAX => {
+                self.rehearsal.needs.push(Need::new(kind, name, line, missing))
+            }
             None => {}
         }
     }
@@ -115,7 +117,7 @@ impl Shell {
     pub(super) fn handle_unset_variable(&mut self, name: &str) -> Run<()> {
         let is_argument = name.parse::<usize>().is_ok();
         let is_input = if is_argument {
-            self.needs.iter().any(|need| need.kind == NeedKind::Arguments)
+            self.rehearsal.needs.iter().any(|need| need.kind == NeedKind::Arguments)
         } else {
             self.runbook.script_inputs.external.contains(name)
         };
@@ -153,13 +155,13 @@ impl Shell {
 
     /// Returns the user's next answer, and records the question.
     pub fn next_answer(&mut self, question: &str) -> Run<Option<String>> {
-        let asked = self.needs.iter().filter(|need| need.kind == NeedKind::Answer).count();
+        let asked = self.rehearsal.needs.iter().filter(|need| need.kind == NeedKind::Answer).count();
         if asked >= self.inputs.answers.len() + UNANSWERED_MAX {
             return Err(Halt::Over("The script keeps asking. Supply the answers to its prompts.".into()));
         }
         let answer = self.inputs.answers.get(asked).map(|answer| self.resolved(answer)).transpose()?;
         let need = Need::new(NeedKind::Answer, &clipped(question, 1), self.rehearsal.line, answer.is_none());
-        self.needs.push(need);
+        self.rehearsal.needs.push(need);
         Ok(answer)
     }
 
@@ -190,11 +192,6 @@ impl Shell {
         result.unwrap_or(Ok(0))
     }
 
-    /// Returns whether the runbook's commands contain a word.
-    pub fn mentions(&self, word: &str) -> bool {
-        self.runbook.source.iter().any(|line| line.code.contains(word))
-    }
-
     /// Returns whether the runbook passes this value to an option anywhere, given the current variables.
     pub fn passes_option(&self, option: &str, value: &str) -> bool {
         let rests = self.runbook.source.iter().flat_map(|line| line.code.split(option).skip(1));
@@ -206,7 +203,7 @@ impl Shell {
     pub(super) fn judge_early_exit(&mut self, status: i32, rest: &[Statement]) {
         let has_gaps = self.rehearsal.has_finding(|finding| finding.level == Level::Unchecked);
         let has_begun = self.connections.sessions > 0 || !self.rehearsal.coverage.changed.is_empty();
-        let asks = |kind| self.needs.iter().any(|need| need.kind == kind);
+        let asks = |kind| self.rehearsal.needs.iter().any(|need| need.kind == kind);
         // A script may query the servers before it reads its arguments or asks for confirmation.
         let lacks_input = self.rehearsal.coverage.changed.is_empty()
             && (asks(NeedKind::Answer) || (asks(NeedKind::Arguments) && self.inputs.arguments.is_none()));
@@ -234,9 +231,9 @@ impl Shell {
                 ),
                 naming_advice.as_str(),
             ),
-            _ if lacks_input || (!has_begun && !self.needs.is_empty()) => {
-                let is_rejected = self.needs.iter().all(|need| need.kind != NeedKind::Answer);
-                for need in self.needs.iter_mut() {
+            _ if lacks_input || (!has_begun && !self.rehearsal.needs.is_empty()) => {
+                let is_rejected = self.rehearsal.needs.iter().all(|need| need.kind != NeedKind::Answer);
+                for need in self.rehearsal.needs.iter_mut() {
                     need.missing |= is_rejected && need.kind == NeedKind::Arguments;
                 }
                 let text = format!("The script exits here with status {status}, before it changes anything.");
@@ -290,12 +287,12 @@ impl Shell {
                     && (finding.line == need.line || finding.text.contains(&need.name))
             });
             if (is_used || !need.missing)
-                && self.needs.len() < VALUES_MAX
-                && self.needs.iter().all(|it| it.name != need.name)
+                && self.rehearsal.needs.len() < VALUES_MAX
+                && self.rehearsal.needs.iter().all(|it| it.name != need.name)
             {
-                self.needs.push(need.clone());
+                self.rehearsal.needs.push(need.clone());
             }
         }
-        std::mem::take(&mut self.needs)
+        std::mem::take(&mut self.rehearsal.needs)
     }
 }

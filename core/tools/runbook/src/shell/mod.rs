@@ -19,6 +19,7 @@ mod declarations;
 mod differential;
 mod host;
 mod inputs;
+pub mod output;
 mod wrappers;
 
 use crate::declarations::Declarations;
@@ -35,7 +36,7 @@ use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use vitrine_core::rng::Rng;
-use vitrine_report::runbook::{Inputs, LineNumber, Need, Pace};
+use vitrine_report::runbook::{Inputs, LineNumber, Pace};
 use vitrine_report::{Level, SECOND_US};
 use vitrine_shell::syntax::Statement;
 use vitrine_shell::{Configure, Flow, Halt, Host, Run, State};
@@ -54,8 +55,6 @@ pub struct Shell {
     pub pace: Pace,
     runbook: Rc<Runbook>,
     inputs: Rc<Inputs>,
-    /// The inputs that the script has asked for so far.
-    needs: Vec<Need>,
     /// The variables whose assignments were not simulated, each with the first such line.
     skipped_assignments: OrdMap<String, LineNumber>,
     state: State<Place>,
@@ -132,7 +131,6 @@ impl Shell {
         Shell {
             rehearsal,
             pace: inputs.pace.unwrap_or(Pace::Person),
-            needs: runbook.script_inputs.optional.clone(),
             runbook,
             inputs,
             skipped_assignments: OrdMap::new(),
@@ -275,21 +273,14 @@ impl Shell {
         self.list(std::slice::from_ref(statement)).await
     }
 
-    /// Returns the output that was pasted below the current line.
-    pub fn pasted_output(&self) -> &str {
-        let line = self.runbook.source.get((self.rehearsal.line as usize).wrapping_sub(1));
-        line.map_or("", |line| &line.output)
+    /// Fails a program with a message. See [`output::fail`].
+    pub fn fail(&mut self, text: String, advice: &str, status: i32) -> Run {
+        output::fail(&mut self.state, &mut self.rehearsal, text, advice, status)
     }
 
-    /// Writes output that is already in the report. It goes only to a pipe or a file, so that it is not shown
-    /// twice.
-    pub fn print_reply(&mut self, text: &str) -> Run {
-        if self.is_captured() { self.print(text) } else { Ok(0) }
-    }
-
-    /// Like [`Shell::print_reply`], for a line of standard error.
-    pub fn print_diagnostic(&mut self, line: &str) -> Run<()> {
-        if self.streams.reader(2).is_some() { self.print_error(line, 0).map(drop) } else { Ok(()) }
+    /// Runs a program that only reads. See [`output::run_read_only`].
+    pub fn run_read_only(&mut self, name: &str) -> Run {
+        output::run_read_only(&mut self.state, &mut self.rehearsal, name)
     }
 }
 

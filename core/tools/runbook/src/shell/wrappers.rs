@@ -135,7 +135,7 @@ impl Shell {
             }
             "time" => self.call(args).await,
             "watch" => {
-                self.assume("`watch` runs its command only once here.", "");
+                self.rehearsal.assume(Topic::Script, "`watch` runs its command only once here.", "");
                 self.child_shell(self.scope.inherited(), &options.rest.join(" ")).await
             }
             _ => {

@@ -10,6 +10,7 @@ use crate::workspace::hosts::has_process;
 use vitrine_import::release::Release;
 use vitrine_import::word_list::is_in;
 use vitrine_report::NodeId;
+use vitrine_report::runbook::Topic;
 use vitrine_shell::Run;
 
 const SERVERS: &str = "redis-server valkey-server redis-sentinel valkey-sentinel";
@@ -75,14 +76,15 @@ impl Shell {
             let folder =
                 |path: &str| path.replace(char::is_numeric, "").rsplit_once('/').map(|it| it.0.to_owned());
             let is_second_installation = folder(first) != folder(&path)
-                || self.mentions("systemctl stop")
+                || self.rehearsal.mentions("systemctl stop")
                 || nodes.iter().any(|&node| self.lacks_package(node, name));
             let shown = clipped(&path, 1);
             if is_second_installation || path.split(['/', '-', '_', '.']).any(suggests_other_build) {
                 let why = format!("`{shown}` may be another version than the server ran. {RESTART_AS}");
                 self.rehearsal.mark_unchecked(&why);
             } else {
-                self.assume(
+                self.rehearsal.assume(
+                    Topic::Script,
                     format!("The check assumes that `{shown}` is the version that the server ran."),
                     "",
                 );

@@ -6,6 +6,7 @@
 //! (`reset_kernels`), unless the overcommit mode is also in a *boot file* such as `/etc/sysctl.conf`.
 
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::words::clipped;
 use crate::workspace::files::{FileContent, Kernels};
 use crate::workspace::hosts::has_process;
@@ -16,6 +17,7 @@ use vitrine_core::sim::machine::{Host, MachineChange, MachinePart, Overcommit};
 use vitrine_core::sim::model::Op;
 use vitrine_experiment::scale::machine;
 use vitrine_report::NodeId;
+use vitrine_report::runbook::Topic;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
@@ -105,7 +107,9 @@ impl Shell {
             "0" if host.overcommit == Overcommit::OldHeuristic => Overcommit::OldHeuristic,
             "0" => Overcommit::Heuristic,
             "1" => Overcommit::Always,
-            "2" if self.mentions("overcommit_ratio") || self.mentions("overcommit_kbytes") => {
+            "2" if self.rehearsal.mentions("overcommit_ratio")
+                || self.rehearsal.mentions("overcommit_kbytes") =>
+            {
                 return Err("Overcommit mode 2 is simulated only with the default ratio. Use mode 1, as Redis recommends.".into());
             }
             "2" if self.host_of(node).memory_bytes.is_none() => {
@@ -128,7 +132,7 @@ impl Shell {
         if !is_on && allows_them && self.host_of(node).huge_pages {
             self.files.kernels.keep_huge_pages.insert(node);
             let text = format!("{} keeps the huge pages that it has.", self.rehearsal.name(node));
-            self.assume(text, "Restart it to release them.");
+            self.rehearsal.assume(Topic::Script, text, "Restart it to release them.");
             return Ok(());
         }
         self.files.kernels.keep_huge_pages.remove(&node);

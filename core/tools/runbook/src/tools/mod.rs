@@ -30,6 +30,7 @@ pub use files::data_folders::data_folder_on_host;
 use crate::programs::{NO_EFFECT_PROGRAMS, READERS, TOOLS, is_program};
 use crate::script::packages::package_change;
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::words::clipped;
 use vitrine_core::sim::language::nearest;
 use vitrine_import::word_list::is_in;

@@ -189,7 +189,11 @@ impl Shell {
             "systemctl" if first == "mask" && others.iter().any(is_server) => {
                 "Stop and start the unit where that matters"
             }
-            "systemctl" if first == "disable" && others.iter().any(is_server) && self.mentions("reboot") => {
+            "systemctl"
+                if first == "disable"
+                    && others.iter().any(is_server)
+                    && self.rehearsal.mentions("reboot") =>
+            {
                 "Stop the unit after the reboot"
             }
             _ => return Ok(()),

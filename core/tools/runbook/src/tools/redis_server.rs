@@ -5,6 +5,7 @@ use super::binaries::RESTART_AS;
 use super::processes::machines::Until;
 use crate::shell::Shell;
 use crate::words::clipped;
+use vitrine_report::runbook::Topic;
 use vitrine_shell::Run;
 use vitrine_shell::programs::redis::{Directive, Query, ServerCall};
 
@@ -43,10 +44,11 @@ impl Shell {
         if call.file.is_none() || port.is_some_and(is_other_port) {
             let why = "A start without the node's configuration file, or on another port, is not simulated. \
                        Name the file, and set the port there.";
-            self.doubt(self.rehearsal.line, why);
+            self.rehearsal.doubt(self.rehearsal.line, why);
         } else if let Some(file) = call.file.filter(|_| self.other_binary().is_some()) {
             let file = clipped(file, 1);
-            self.assume(
+            self.rehearsal.assume(
+                Topic::Script,
                 format!("The check assumes that `{file}` has the server's existing configuration."),
                 "",
             );

@@ -8,6 +8,7 @@
 use super::client::redis_cli::port_of;
 use super::kubectl::network::Route;
 use super::processes::machines::Until;
+use crate::shell::output::Output;
 use crate::shell::{Scope, Shell};
 use crate::workspace::hosts::{Place, is_loopback, unknown_machine};
 use vitrine_core::sim::Life;
@@ -52,17 +53,6 @@ impl Shell {
 
     pub(super) fn process_state(&self, node: NodeId) -> Option<Life> {
         self.rehearsal.world.node_entry(node).map(|entry| entry.process)
-    }
-
-    /// Fails a program with a message. This is reported as an error, unless the script tests or ignores the
-    /// status.
-    pub fn fail(&mut self, text: String, advice: &str, status: i32) -> Run {
-        self.rehearsal.record_output(&text, 1);
-        self.print_diagnostic(&text)?;
-        if !self.expects_failure() {
-            self.rehearsal.add_finding(Level::Error, Topic::Reply, text, advice);
-        }
-        Ok(status)
     }
 
     /// Runs something remotely. The program forwards all of its input, whether the remote command reads it or not.

@@ -173,9 +173,11 @@ impl Shell {
     /// servers of the user's setup, whichever product they run.
     fn changes_product(&self) -> bool {
         let mentions = |product: &str| {
-            self.mentions(&format!("{product}-server"))
+            self.rehearsal.mentions(&format!("{product}-server"))
                 || self.files.upgrades.uninstalled.contains(product)
-                || ["stop", "start", "--now"].iter().any(|verb| self.mentions(&format!("{verb} {product}")))
+                || ["stop", "start", "--now"]
+                    .iter()
+                    .any(|verb| self.rehearsal.mentions(&format!("{verb} {product}")))
         };
         mentions("redis") && mentions("valkey")
     }
@@ -235,12 +237,13 @@ impl Shell {
                 let text = format!(
                     "The check assumes that {version} starts with the configuration and the data directory of {old_version}."
                 );
-                self.assume(
+                self.rehearsal.assume(
+                    Topic::Script,
                     text,
                     "The packages have separate directories. Make sure that the runbook copies these files.",
                 );
                 self.install(node, release)?;
-            } else if name.contains("redis") && !self.mentions("-compat") {
+            } else if name.contains("redis") && !self.rehearsal.mentions("-compat") {
                 self.rehearsal.mark_unchecked(&format!(
                     "It is not known which Redis this starts, and no Redis loads the RDB files of Valkey 9. {RESTART_AS}"
                 ));
@@ -283,7 +286,8 @@ impl Shell {
 
         if is_assumed {
             self.check_image(image_in(pattern), image, release);
-            self.assume(
+            self.rehearsal.assume(
+                Topic::Script,
                 format!("The check assumes that this gives every server the image `{}`.", clipped(image, 1)),
                 "",
             );

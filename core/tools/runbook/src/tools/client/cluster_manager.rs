@@ -10,6 +10,7 @@ use super::session::command_line;
 use crate::judge::advice;
 use crate::script::effect::{Effect, of_redis_cli};
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::tools::kubectl::network::Route;
 use crate::words::clipped;
 use crate::workspace::connections::Session;
@@ -93,6 +94,7 @@ impl Shell {
             return Some(line.trim().to_owned());
         }
         let pasted = self
+            .rehearsal
             .pasted_output()
             .lines()
             .filter_map(|line| line.strip_prefix(question.trim()))
@@ -145,7 +147,7 @@ impl Shell {
             && spec.container.is_of_compose()
             && announced.any(|host| !host.contains(['.', ':']) && host != "localhost")
         {
-            self.doubt(
+            self.rehearsal.doubt(
                 self.rehearsal.line,
                 "The nodes announce names that only containers can resolve. Run this with `docker exec`.",
             );

@@ -6,6 +6,7 @@
 
 use crate::shell::Shell;
 use crate::words::short_id;
+use vitrine_report::runbook::Topic;
 
 /// The length of a node ID.
 const ID_LEN: usize = 40;
@@ -37,7 +38,7 @@ fn parse_entries(text: &str) -> Vec<Entry<'_>> {
 impl Shell {
     /// Pairs the IDs that are pasted below the current line with those in its output, by their flags, slots and order.
     pub fn pair_pasted_ids(&mut self, output: &str) {
-        let pasted_text = self.pasted_output().to_owned();
+        let pasted_text = self.rehearsal.pasted_output().to_owned();
         let mut pasted = parse_entries(&pasted_text);
         let mut simulated = if pasted_text.is_empty() { Vec::new() } else { parse_entries(output) };
 
@@ -65,7 +66,7 @@ impl Shell {
                 let name = self.rehearsal.name_with_id(&id).unwrap_or_else(|| short_id(&id));
                 let text =
                     format!("The ID {} is from pasted output. It stands for {name} here.", short_id(pasted));
-                self.assume(text, "To choose another node, write `$id(NAME)`.");
+                self.rehearsal.assume(Topic::Script, text, "To choose another node, write `$id(NAME)`.");
                 *arg = arg.replace(pasted, &id);
             }
         }

@@ -7,6 +7,7 @@
 use crate::shell::Shell;
 use vitrine_core::version::Version;
 use vitrine_import::release::{Release, is_valkey};
+use vitrine_report::runbook::Topic;
 use vitrine_report::{NodeId, node_ids};
 use vitrine_shell::Run;
 use vitrine_shell::programs::redis::Refusal;
@@ -110,7 +111,8 @@ impl Shell {
                 (Product::Unknown, Some(option)) => return Err(unknown_client(arg, option).into()),
                 (Product::Valkey, Some(option)) => {
                     if program != "valkey-cli" {
-                        self.assume(
+                        self.rehearsal.assume(
+                            Topic::Script,
                             "The check assumes that `redis-cli` is Valkey's link to valkey-cli here.",
                             "",
                         );

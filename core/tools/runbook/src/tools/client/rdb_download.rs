@@ -7,6 +7,7 @@
 
 use crate::dataset::sync::{SyncClient, SyncError};
 use crate::journal::{DownloadedDump, FileRead};
+use crate::shell::output::Output;
 use crate::shell::{Shell, TIMED_OUT};
 use crate::words::clipped;
 use crate::workspace::connections::Session;
@@ -15,6 +16,7 @@ use crate::workspace::location::parent;
 use vitrine_core::sim::World;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::size::SizeTask;
+use vitrine_report::runbook::Topic;
 use vitrine_report::{NodeId, SECOND_US};
 use vitrine_shell::errno::{IS_DIRECTORY, NOT_FOUND};
 use vitrine_shell::{Halt, Run};
@@ -69,7 +71,11 @@ impl Shell {
         let name = self.rehearsal.name(node);
         self.rehearsal.act(Op::Upload { node: name, path: stored.clone(), body: dump.into() })?;
 
-        self.assume("The download's load on the server's memory, disk and network is not simulated.", "");
+        self.rehearsal.assume(
+            Topic::Script,
+            "The download's load on the server's memory, disk and network is not simulated.",
+            "",
+        );
 
         let status = if to_output {
             self.print_file(FileContent::Copy { node, path: stored }, None)?

@@ -6,12 +6,14 @@
 use super::payloads;
 use super::product::{Product, unknown_client};
 use super::session;
+use crate::shell::output::Output;
 use crate::shell::{Shell, TIMED_OUT};
 use crate::tools::kubectl::network::Route;
 use crate::words::clipped;
 use crate::workspace::connections::Session;
 use crate::workspace::hosts::is_loopback;
 use vitrine_core::resp::Value;
+use vitrine_report::runbook::Topic;
 use vitrine_shell::programs::redis::{
     self, Client, Command, Diagnostic, Feature, Format, Invocation, Mode, Refusal, Reply, command_of,
 };
@@ -67,7 +69,7 @@ impl Call<'_> {
         }
         if is_silent && shell.expects_failure() {
             let text = "The node does not respond. The check gives up after a second, but redis-cli would keep waiting.";
-            shell.assume(text, "Put `timeout 1` before redis-cli.");
+            shell.rehearsal.assume(Topic::Script, text, "Put `timeout 1` before redis-cli.");
         }
 
         let line =
@@ -139,7 +141,11 @@ impl Client for Call<'_> {
             return Ok(Some(status));
         }
         if options.uses_tls {
-            shell.assume("TLS is not simulated. The check assumes that the certificates are right.", "");
+            shell.rehearsal.assume(
+                Topic::Script,
+                "TLS is not simulated. The check assumes that the certificates are right.",
+                "",
+            );
         }
 
         shell.connections.sessions += 1;

@@ -12,6 +12,7 @@ use crate::findings::{NODE_NAMES, finding};
 use crate::judge::advice;
 use crate::programs::{is_redis_command, is_runbook_builtin};
 use crate::script::effect::changes_server;
+use crate::shell::output::Output;
 use crate::shell::{Shell, TIMED_OUT};
 use crate::words::{clipped, time};
 use crate::workspace::connections::{Owner, Session, Terminal};

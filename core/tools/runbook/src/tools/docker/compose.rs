@@ -134,7 +134,7 @@ impl Shell {
             _ => return,
         };
         let why = format!("The effect of {what} on `docker compose` is not simulated. {advice}. {REMEDY}");
-        self.doubt(self.rehearsal.line, &why);
+        self.rehearsal.doubt(self.rehearsal.line, &why);
     }
 
     /// Makes the check incomplete if a service's definition may not work with its new image.

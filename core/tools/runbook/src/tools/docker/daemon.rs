@@ -4,6 +4,7 @@
 //! whatever it cannot follow, because ignoring that could give a wrong verdict.
 
 use super::volumes::{AnonymousVolumes, UNKNOWN_MOUNTS};
+use crate::shell::output::Output;
 use crate::shell::{Scope, Shell};
 use crate::tools::files::commands::copy;
 use crate::tools::processes::machines::Until;

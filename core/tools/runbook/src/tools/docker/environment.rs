@@ -17,6 +17,7 @@ use vitrine_import::release::Release;
 use vitrine_import::word_list::is_in;
 use vitrine_machine::processes::Grace;
 use vitrine_report::NodeId;
+use vitrine_report::runbook::Topic;
 use vitrine_shell::Run;
 
 /// Variables that are meant for other programs, or that only select a daemon or a project.
@@ -55,13 +56,17 @@ impl Shell {
     /// Reports that a folder which the script enters is taken for the project's, if it uses those files.
     pub(in crate::tools) fn assume_project_folder(&mut self, path: &str) {
         let originals = self.rehearsal.originals();
-        if originals.project.iter().flat_map(|it| it.environment.files.keys()).any(|name| self.mentions(name))
+        if originals
+            .project
+            .iter()
+            .flat_map(|it| it.environment.files.keys())
+            .any(|name| self.rehearsal.mentions(name))
         {
             let text = format!(
                 "If the script uses the Compose project's variables in `{}`, the check assumes that the project is there.",
                 clipped(path, 1)
             );
-            self.assume(text, "");
+            self.rehearsal.assume(Topic::Script, text, "");
         }
     }
 
@@ -87,7 +92,7 @@ impl Shell {
         // Inputs are exported too, but most are only for the script.
         let is_for_script = |name: &str| {
             self.rehearsal.coverage.supplied.contains(name)
-                && !self.mentions(&format!("export {name}"))
+                && !self.rehearsal.mentions(&format!("export {name}"))
                 && !["TAG", "VERSION", "IMAGE"].iter().any(|part| name.contains(part))
         };
         let originals = self.rehearsal.originals();

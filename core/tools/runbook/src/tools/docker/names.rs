@@ -65,7 +65,7 @@ impl Shell {
         let is_container_name = |name: &str| {
             name.contains(char::is_lowercase)
                 && name.chars().all(|c| c.is_alphanumeric() || "_-".contains(c))
-                && !["$", "${", "<"].iter().any(|sign| self.mentions(&format!("{sign}{name}")))
+                && !["$", "${", "<"].iter().any(|sign| self.rehearsal.mentions(&format!("{sign}{name}")))
         };
         let mapped_name =
             || given.iter().find(|it| *it.1 == plain.name && is_container_name(it.0)).map(|it| &it.0[..]);

@@ -8,6 +8,7 @@
 
 use super::volumes::UNKNOWN_MOUNTS;
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::tools::processes::machines::Until;
 use crate::workspace::hosts::has_process;
 use crate::workspace::localhost::join_network;
@@ -138,7 +139,7 @@ impl Shell {
             && !self.rehearsal.containers.scratch.contains(&node)
             && others.iter().any(|it| *it != node)
         {
-            self.doubt(self.rehearsal.line, "On Docker's default network, this container cannot reach the other servers. Add `--network`.");
+            self.rehearsal.doubt(self.rehearsal.line, "On Docker's default network, this container cannot reach the other servers. Add `--network`.");
         }
     }
 
@@ -160,19 +161,24 @@ impl Shell {
             self.rehearsal.act(Op::AddNode { node, version: Some(spec.version.unwrap_or_default()) })?;
             let node = self.container(name)?.nodes[0];
             self.rehearsal.containers.scratch.extend(is_scratch.then_some(node));
-            self.assume(format!("`{name}` is a new server, which the clients do not use."), "");
+            self.rehearsal.assume(
+                Topic::Script,
+                format!("`{name}` is a new server, which the clients do not use."),
+                "",
+            );
             return Ok(node);
         };
 
-        self.assume(
+        self.rehearsal.assume(
+            Topic::Script,
             "The check assumes that the new container has the network and the address of the old one.",
             "",
         );
         // A simulated node cannot change which of its settings are restored at every start.
         if spec.restored != self.rehearsal.world.spec(node).restored
-            && (self.mentions("rewrite") || self.mentions("REWRITE"))
+            && (self.rehearsal.mentions("rewrite") || self.rehearsal.mentions("REWRITE"))
         {
-            self.doubt(
+            self.rehearsal.doubt(
                 self.rehearsal.line,
                 "What `CONFIG REWRITE` saves in the new container is not simulated.",
             );

@@ -88,7 +88,11 @@ impl Shell {
             let container = self.rehearsal.container(node).clone();
             let survives = |mount: &Mount| keeps_anonymous || mount.source != MountSource::Anonymous;
             if container.data_dir.is_none() && keeps_anonymous {
-                self.assume("The check assumes that a volume keeps the files of a recreated container.", "");
+                self.rehearsal.assume(
+                    Topic::Script,
+                    "The check assumes that a volume keeps the files of a recreated container.",
+                    "",
+                );
                 continue;
             } else if container.data_dir.is_none() || self.mounts_data_file(node, &container) {
                 return Err(UNKNOWN_MOUNTS.into());

@@ -186,19 +186,4 @@ impl Shell {
         self.rehearsal.record_output("This removes no server file, and none that this run has written.", 1);
         Ok(0)
     }
-
-    /// Runs a program that changes nothing, and whose output and status are not simulated.
-    pub(in crate::tools) fn run_read_only(&mut self, name: &str) -> Run {
-        // `diff` and `cmp` fail in ordinary use, so under `set -e` their status decides whether the script
-        // continues.
-        let ends_script = self.scope.exits_on_error && matches!(name, "diff" | "cmp");
-        if self.conditions > 0
-            || (self.or_true_depth == 0 && (self.guards > 0 || ends_script))
-            || self.mentions("$?")
-        {
-            return Err(format!("The result of `{name}` is not simulated. Remove this condition.").into());
-        }
-        self.rehearsal.record_output(&format!("`{name}` only reads. Its output is not simulated."), 1);
-        self.print_unknown(name)
-    }
 }

@@ -3,6 +3,7 @@
 
 use super::file_system::{Purpose, RunbookFiles};
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::workspace::files::FileContent;
 use crate::workspace::location::HOME;
 use vitrine_shell::Run;

@@ -16,6 +16,7 @@ use super::exports::{Export, archive_of, is_excluded, uploaded_url};
 use crate::dataset::load::DataFile;
 use crate::journal::{FileRead, Miss, Placement, Storage, StoredCopy};
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::words::{clipped, file_name};
 use crate::workspace::files::FileContent;
 use crate::workspace::hosts::node_at;
@@ -248,7 +249,11 @@ impl Shell {
                     "The check assumes that this only reads the data in `{}`, and stores it elsewhere.",
                     clipped(&path, 1)
                 );
-                self.assume(text, "If it writes there, declare `means cp BACKUP.rdb FILE` instead.");
+                self.rehearsal.assume(
+                    Topic::Script,
+                    text,
+                    "If it writes there, declare `means cp BACKUP.rdb FILE` instead.",
+                );
             }
             exported.extend(files);
         }

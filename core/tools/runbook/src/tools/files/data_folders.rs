@@ -305,19 +305,19 @@ impl Shell {
             && is_folder
             && u32::from_str_radix(words[0], 8).is_ok_and(|mode| mode & 0o100 == 0)
         {
-            return self.doubt(
+            return self.rehearsal.doubt(
                 self.rehearsal.line,
                 "A server cannot enter a folder without the execute bit. Use the mode 750.",
             );
         }
 
         let may_deny_access = match program {
-            _ if self.mentions("chown") => false,
+            _ if self.rehearsal.mentions("chown") => false,
             "chmod" => words[0].ends_with('0'),
             _ => program == "mkdir" && data.pattern == "*" && is_stopped && self.files_of(&data).is_empty(),
         };
         if may_deny_access {
-            self.doubt(
+            self.rehearsal.doubt(
                 self.rehearsal.line,
                 "The server's user may not be able to use these files. Add `chown -R redis:redis`.",
             );
@@ -329,7 +329,7 @@ impl Shell {
         let Some(&line) = self.rehearsal.judge.edits.get(&node) else { return };
         let dir = self.config_of(node).dir;
         if dir != self.initial_config(node).dir && self.rehearsal.container(node).data_dir != Some(dir) {
-            self.doubt(
+            self.rehearsal.doubt(
                 line,
                 "A change of `dir` is not simulated. Make sure that the new folder has the data.",
             );

@@ -138,7 +138,7 @@ impl Shell {
                 self.store(&location, FileContent::Copy { node, path })?;
             }
             let text = format!("The old data stays in {}, which the new container does not use.", from.path);
-            self.assume(text, "");
+            self.rehearsal.assume(Topic::Script, text, "");
         }
 
         self.remove_data(node)?;

@@ -11,12 +11,14 @@
 use super::data_folders::DataPath;
 use super::disks::Source;
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::words::{clipped, file_name};
 use crate::workspace::files::{Entry as Record, FileContent};
 use crate::workspace::location::{HOME, Location, parent};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::model::Mount;
 use vitrine_report::NodeId;
+use vitrine_report::runbook::Topic;
 use vitrine_shell::Run;
 use vitrine_shell::errno::{Errno, NOT_FOUND, READ_ONLY};
 use vitrine_shell::path::is_within;
@@ -144,7 +146,7 @@ impl<'a> RunbookFiles<'a> {
                 format!("It is not known whether `{path}` exists. Write `mkdir -p {path}` above.").into()
             );
         }
-        self.shell.assume(format!("The check assumes that `{path}` exists."), "");
+        self.shell.rehearsal.assume(Topic::Script, format!("The check assumes that `{path}` exists."), "");
         Ok(true)
     }
 

@@ -14,7 +14,7 @@ use crate::workspace::files::Entry;
 use crate::workspace::location::{FileKey, HOME, Location, parent};
 use vitrine_collections::OrdSet;
 use vitrine_kubernetes::container::File;
-use vitrine_report::runbook::Pace;
+use vitrine_report::runbook::{Pace, Topic};
 use vitrine_shell::programs::files::{self, matching_names, test_entry};
 use vitrine_shell::streams::{Reader, Sink};
 use vitrine_shell::{Run, matches_glob};
@@ -138,7 +138,8 @@ impl Shell {
             .into());
         }
 
-        self.assume(
+        self.rehearsal.assume(
+            Topic::Script,
             "A word with `*`, `?` or `[…]` is unquoted. The check assumes that no file matches it.",
             "Put it in quotes.",
         );

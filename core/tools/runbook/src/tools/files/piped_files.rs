@@ -5,6 +5,7 @@
 //! dump is refused, because it would see only the handle.
 
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::words::file_name;
 use crate::workspace::files::FileContent;
 use crate::workspace::location::FileKey;

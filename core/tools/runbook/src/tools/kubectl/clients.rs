@@ -6,11 +6,13 @@
 
 use super::GLOBAL_OPTIONS;
 use super::container::{AttachOptions, scope_of};
+use crate::shell::output::Output;
 use crate::shell::{NAMES_MAX, Shell};
 use crate::workspace::kubectl::PodShell;
 use std::rc::Rc;
 use vitrine_kubernetes::container::Environment;
 use vitrine_kubernetes::image::{Family, Image};
+use vitrine_report::runbook::Topic;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
@@ -46,7 +48,8 @@ impl Shell {
         match command.first().map(String::as_str) {
             Some("sleep") if self.kubectl.clients.len() < NAMES_MAX => {
                 self.kubectl.clients.insert(name.clone(), shell);
-                self.assume(
+                self.rehearsal.assume(
+                    Topic::Script,
                     "The check assumes that the client's pod is ready at once, and keeps running.",
                     "",
                 );

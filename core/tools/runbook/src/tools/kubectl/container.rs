@@ -9,6 +9,7 @@
 
 use super::{GLOBAL_OPTIONS, as_sentences};
 use crate::script::effect::{Effect, Effects};
+use crate::shell::output::Output;
 use crate::shell::{Scope, Shell};
 use crate::tools::remote::{Attached, Remote};
 use crate::words::{clipped, file_name};
@@ -21,6 +22,7 @@ use vitrine_import::word_list::is_in;
 use vitrine_kubernetes::container::{File, Files};
 use vitrine_kubernetes::image::{Family, Image};
 use vitrine_kubernetes::kubectl::{Exec, Next, resolve_exec};
+use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId};
 use vitrine_shell::filters::FILTERS;
 use vitrine_shell::options::Options;
@@ -200,7 +202,8 @@ impl Shell {
         let is_known = crate::programs::is_program(name) && !is_in("sh bash", name);
         let is_script = !is_known && (args[0].contains('/') || is_in("sh bash", name));
         if is_script {
-            self.assume(
+            self.rehearsal.assume(
+                Topic::Script,
                 "The commands inside this script count as one step, and their replies are not judged.",
                 "",
             );

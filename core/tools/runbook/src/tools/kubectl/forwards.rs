@@ -10,7 +10,7 @@ use crate::shell::Shell;
 use crate::workspace::kubectl::Forward;
 use vitrine_import::word_list::is_in;
 use vitrine_report::NodeId;
-use vitrine_report::runbook::Pace;
+use vitrine_report::runbook::{Pace, Topic};
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
@@ -28,7 +28,8 @@ impl Shell {
         if self.backgrounds == 0 && self.pace == Pace::Script {
             return Err("`kubectl port-forward` does not return. Put `&` after it.".into());
         } else if self.backgrounds == 0 {
-            self.assume(
+            self.rehearsal.assume(
+                Topic::Script,
                 "The check assumes that `kubectl port-forward` keeps running in another terminal.",
                 "",
             );

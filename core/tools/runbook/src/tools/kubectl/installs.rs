@@ -13,6 +13,7 @@ use crate::words::clipped;
 use vitrine_collections::OrderBy;
 use vitrine_import::word_list::is_in;
 use vitrine_report::NodeId;
+use vitrine_report::runbook::Topic;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
@@ -33,7 +34,11 @@ impl Shell {
             )
             .into());
         }
-        self.assume(format!("`{shown}` is already installed, so this line was skipped."), "");
+        self.rehearsal.assume(
+            Topic::Script,
+            format!("`{shown}` is already installed, so this line was skipped."),
+            "",
+        );
         Ok(())
     }
 
@@ -144,7 +149,11 @@ impl Shell {
         named.order();
         let is_same = formed == named && formation.shards.len() == nodes.len() / replicas.saturating_add(1);
         if is_same {
-            self.assume("The open setup has already formed this cluster, so this line was skipped.", "");
+            self.rehearsal.assume(
+                Topic::Script,
+                "The open setup has already formed this cluster, so this line was skipped.",
+                "",
+            );
         }
         is_same
     }

@@ -15,6 +15,7 @@ mod installs;
 pub mod network;
 
 use crate::script::packages::package_change;
+use crate::shell::output::Output;
 use crate::shell::{Shell, TIMED_OUT};
 use crate::words::{clipped, file_name, time};
 use vitrine_core::sim::Target;
@@ -119,7 +120,10 @@ impl Shell {
             Some(pod.rsplit_once('-').filter(|it| it.1.len() == 5)?.0.rsplit_once('-')?.0)
         }
         let name = file_name(arg.split(':').next().unwrap_or_default());
-        if deployment(name).is_some() && self.mentions(name) && !self.kubectl.pod_names.contains_key(name) {
+        if deployment(name).is_some()
+            && self.rehearsal.mentions(name)
+            && !self.kubectl.pod_names.contains_key(name)
+        {
             let mut pods = self.rehearsal.world.pods();
             pods.retain(|pod| deployment(&pod.name) == deployment(name));
             if let [only] = &pods[..]

@@ -12,6 +12,7 @@ use std::net::IpAddr;
 use vitrine_core::cost::Fix;
 use vitrine_core::host::resolver::{LookupError, TIMEOUT_US};
 use vitrine_report::NodeId;
+use vitrine_report::runbook::Topic;
 use vitrine_shell::{Halt, Run};
 
 const UNKNOWN_NAME: &str = "Name or service not known";
@@ -110,7 +111,7 @@ impl Shell {
                 let node = node_at(run, Some(&place), Some(host), port)?;
                 if !place.nodes.contains(&node) {
                     let text = "The check assumes that the containers share a network, so that `localhost` leads from one to another.";
-                    self.assume(text, "To check that, open your Compose file.");
+                    self.rehearsal.assume(Topic::Script, text, "To check that, open your Compose file.");
                 }
                 Ok(Some(Route::Node(node)))
             }
@@ -127,7 +128,7 @@ impl Shell {
                 let is_redis_port = target_port == DEFAULT_PORT
                     || run.world.present_nodes().find(|entry| entry.port == target_port).is_some()
                     || !run.containers_where(|it| it.published.contains(&target_port)).is_empty();
-                if !is_redis_port || self.mentions("--tls") {
+                if !is_redis_port || self.rehearsal.mentions("--tls") {
                     return Err(format!("No simulated server listens on port {target_port} here. {advice}").into());
                 }
                 self.fail_to_connect(host, target_port, REFUSED, &advice).map(Some)
@@ -210,7 +211,11 @@ impl Shell {
         };
         let found: Vec<NodeId> = endpoints.iter().filter_map(listener).collect();
         if shell.is_none() {
-            self.assume("The check assumes that this redis-cli runs inside the Kubernetes cluster.", "");
+            self.rehearsal.assume(
+                Topic::Script,
+                "The check assumes that this redis-cli runs inside the Kubernetes cluster.",
+                "",
+            );
         }
         if found.len() > 1 {
             let all: Vec<String> = found.iter().map(|&node| self.rehearsal.name(node)).collect();
@@ -218,7 +223,7 @@ impl Shell {
                 "`{name}` leads to any of {}. Each run of the check takes the next one.",
                 names(&all)
             );
-            self.assume(text, "To choose a pod, write `POD.SERVICE`.");
+            self.rehearsal.assume(Topic::Script, text, "To choose a pod, write `POD.SERVICE`.");
         }
 
         match found.get(self.rehearsal.variation.number as usize % found.len().max(1)) {

@@ -5,9 +5,11 @@
 
 use super::machines::Until;
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::workspace::hosts::resolve_each;
 use vitrine_machine::processes::{UnitCommand, Units, Verb};
 use vitrine_report::NodeId;
+use vitrine_report::runbook::Topic;
 use vitrine_shell::{Halt, Run};
 
 /// The status of `start` for a unit that does not exist.
@@ -23,7 +25,7 @@ impl Units for Shell {
         match command.word.as_str() {
             "disable" if !nodes.is_empty() => {
                 let text = "After `systemctl disable`, the server does not start at the next boot. The check does not simulate that.";
-                self.assume(text, "");
+                self.rehearsal.assume(Topic::Script, text, "");
                 Ok(0)
             }
             _ if command.verb == Verb::Configure => {
@@ -33,8 +35,8 @@ impl Units for Shell {
             word @ ("cat" | "list-units" | "list-unit-files" | "show") => {
                 self.print_unknown(&format!("systemctl {word}"))
             }
-            "is-enabled" if !nodes.is_empty() && !self.mentions("disable") => {
-                self.assume("The check assumes that the unit is enabled.", "");
+            "is-enabled" if !nodes.is_empty() && !self.rehearsal.mentions("disable") => {
+                self.rehearsal.assume(Topic::Script, "The check assumes that the unit is enabled.", "");
                 self.print(if command.is_quiet() { "" } else { "enabled\n" })
             }
             _ => Err(command.refusal().into()),

@@ -4,6 +4,7 @@
 //! for a port, a node's name or a kind of server in it, as it does for a unit.
 
 use crate::shell::Shell;
+use crate::shell::output::Output;
 use crate::words::clipped;
 use crate::workspace::hosts::resolve_nodes;
 use vitrine_machine::processes::{self, Event, ProcessError, ProcessTable, Processes, PsFormat, Selector};
