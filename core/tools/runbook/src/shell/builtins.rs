@@ -110,13 +110,14 @@ impl Shell {
             // Permissions are not simulated.
             ("umask", [_]) => Ok(0),
             ("pwd", [] | ["-P"]) => {
-                let line = self.working_folder() + "\n";
+                let line = self.paths().working_folder() + "\n";
                 self.print(&line)
             }
             // Symbolic links are not simulated.
             ("realpath", [path]) | ("readlink", ["-f" | "-e", path]) => {
-                let folder = if path.starts_with('/') { String::new() } else { self.working_folder() };
-                let line = self.full_path(&format!("{folder}/{path}")) + "\n";
+                let folder =
+                    if path.starts_with('/') { String::new() } else { self.paths().working_folder() };
+                let line = self.paths().full_path(&format!("{folder}/{path}")) + "\n";
                 self.print(&line)
             }
             ("cd" | "mktemp" | "touch", _) => self.instant_tool(name, args),
@@ -173,7 +174,7 @@ impl Shell {
 
     /// Runs, in the current shell, the project's `.env` or a file that the runbook has written.
     async fn source_file(&mut self, path: &str, args: &[String]) -> Run {
-        let script = self.read_file(path).map_err(|_| {
+        let script = self.paths().read_file(path).map_err(|_| {
             format!(
                 "`source` cannot find `{}` here. Put the content of the file into the runbook.",
                 clipped(path, 1)

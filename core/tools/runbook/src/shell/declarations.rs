@@ -93,7 +93,7 @@ impl Shell {
         if usage == Usage::Output && names == [line_name] {
             self.rehearsal.declarations.readers.insert(line, first_words);
         }
-        self.forget_missing_files();
+        self.disks().forget_missing_files();
 
         let mut status = 0;
         for name in names {
@@ -102,7 +102,7 @@ impl Shell {
             status = match value.strip_prefix(MEANS) {
                 Some(script) => self.substitute(script, &args[1..]).await?,
                 None => {
-                    self.record_export(file_name(&args[0]), &args[1..]);
+                    self.file_programs().record_export(file_name(&args[0]), &args[1..]);
                     self.print_unknown(&clipped(&args[0], 1))?
                 }
             };
@@ -177,7 +177,7 @@ impl Shell {
         if is_skipped {
             declarations.suggestion = None;
             declarations.skipped_lines.insert(statement.line);
-            self.forget_missing_files();
+            self.disks().forget_missing_files();
         }
         is_skipped
     }

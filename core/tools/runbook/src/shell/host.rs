@@ -16,11 +16,12 @@ use crate::workspace::hosts::Place;
 use crate::workspace::location::HOME;
 use vitrine_core::sim::language::expand;
 use vitrine_report::numbers::thousands;
-use vitrine_report::runbook::{LineNumber, Topic};
+use vitrine_report::runbook::{LineNumber, Pace, Topic};
 use vitrine_report::{Level, SECOND_US};
 use vitrine_shell::filters::{FILTERS, filter};
 use vitrine_shell::options::Options;
 use vitrine_shell::programs::text::TextHost;
+use vitrine_shell::streams::{Reader, Sink};
 use vitrine_shell::syntax::{Command, Kind, Statement, is_name_char};
 use vitrine_shell::{Builtins, Dialect, Halt, Host, Run, Scripts, boxed, within_limit};
 
@@ -54,7 +55,7 @@ impl Host for Shell {
         let Some(name) = args.first() else { return Ok(0) };
         self.begin_program(file_name(name));
         self.learn_secrets(args);
-        self.files.upgrades.called.clone_from(name);
+        self.upgrades.called.clone_from(name);
         self.descend()?;
 
         let earlier_copies = self.copy_count();
@@ -87,7 +88,7 @@ impl Host for Shell {
             let path = clipped(path, 1);
             return Err(format!("The content of `{path}` is not known at this point. Use a variable.").into());
         }
-        self.read_file(path)
+        self.paths().read_file(path)
     }
 
     fn save(&mut self, path: &str, text: &str, append: bool) -> Run<()> {
@@ -99,7 +100,7 @@ impl Host for Shell {
                 self.show(text);
                 Ok(())
             }
-            _ => self.write_file(path, text, append),
+            _ => self.disks().write_file(path, text, append),
         }
     }
 
@@ -108,7 +109,10 @@ impl Host for Shell {
     }
 
     fn test_file(&mut self, operator: &str, path: &str) -> Run<bool> {
-        self.test_path(operator, path)
+        if operator == "-t" {
+            return Ok(self.is_terminal(path.parse().unwrap_or(u16::MAX)));
+        }
+        self.file_programs().test_path(operator, path)
     }
 
     async fn can_open(&mut self, path: &str) -> Run<bool> {
@@ -125,7 +129,11 @@ impl Host for Shell {
         command: Option<&[String]>,
     ) -> Run<Option<Vec<String>>> {
         self.spend(pattern.len().saturating_mul(self.files.created.len() + 1).saturating_mul(64))?;
-        self.expand_pattern(pattern, word, command)
+        // Input at a redis-cli prompt does not pass through a shell.
+        if command.is_some_and(|words| !words.is_empty() && self.is_for_redis_cli(words)) {
+            return Ok(None);
+        }
+        self.disks().expand_pattern(pattern, word, command)
     }
 
     fn take_input(&mut self) -> Option<String> {
@@ -135,7 +143,7 @@ impl Host for Shell {
     fn preset(&self, name: &str) -> Option<String> {
         Some(match name {
             "0" | "BASH_SOURCE" => "runbook".into(),
-            "PWD" => self.working_folder(),
+            "PWD" => self.paths().working_folder(),
             "RANDOM" => (self.random.borrow_mut().next_u64() >> 49).to_string(),
             "SECONDS" => (self.rehearsal.elapsed_us() / SECOND_US).to_string(),
             "HOME" => HOME.into(),
@@ -361,10 +369,10 @@ impl Shell {
     async fn simulate(&mut self, args: &[String]) -> Run {
         let name = &args[0];
         let rest = &args[1..];
-        self.refuse_piped_file(args)?;
+        self.file_programs().refuse_piped_file(args)?;
 
         let is_typed_into_redis_cli = self.is_for_redis_cli(args);
-        let container = match self.pod_shell() {
+        let container = match self.machines().pod_shell() {
             Some(shell) if !is_typed_into_redis_cli && !self.runs_own_program(&shell, args)? => Some(shell),
             _ => None,
         };
@@ -398,13 +406,14 @@ impl Shell {
             );
         }
         if name == "cat"
-            && let Some(status) = self.cat_dump(args)?
+            && let Some(status) = self.file_programs().cat_dump(args)?
         {
             return Ok(status);
         }
         // A `diff` of files that are not simulated only reads, like `cmp`.
-        let is_unknown =
-            |arg: &String| !arg.starts_with('-') && !arg.starts_with("/dev/") && self.read_file(arg).is_err();
+        let is_unknown = |arg: &String| {
+            !arg.starts_with('-') && !arg.starts_with("/dev/") && self.paths().read_file(arg).is_err()
+        };
         let is_filter = FILTERS.contains(&name) && !(name == "diff" && args.iter().any(is_unknown));
 
         match boxed(|| self.builtin(name, args)).await {
@@ -436,5 +445,14 @@ impl Shell {
             }
         }
         text
+    }
+
+    /// Returns whether a stream is a terminal, as `[ -t FD ]` asks. That of an unattended script is not.
+    pub fn is_terminal(&self, stream: u16) -> bool {
+        let is_open = match self.streams.sink(stream) {
+            None => stream == 0 && self.input.is_none(),
+            Some(sink) => matches!(sink, Sink::Screen | Sink::ErrorScreen),
+        };
+        (is_open && self.pace == Pace::Person) || self.streams.reader(stream) == Some(&Reader::Terminal)
     }
 }

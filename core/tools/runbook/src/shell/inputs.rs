@@ -26,7 +26,9 @@ impl Shell {
         let mut words = args.to_vec();
         for (before, arg) in args.iter().zip(args.iter().skip(1)) {
             let source = arg.strip_prefix("--from-file=").or((before == "--from-file").then_some(arg));
-            if let Some(Ok(text)) = source.map(|it| self.read_file(it.rsplit('=').next().unwrap_or(it))) {
+            if let Some(Ok(text)) =
+                source.map(|it| self.paths().read_file(it.rsplit('=').next().unwrap_or(it)))
+            {
                 words.push(format!("--from-literal=file={text}"));
             }
         }
@@ -294,5 +296,26 @@ impl Shell {
             }
         }
         std::mem::take(&mut self.rehearsal.needs)
+    }
+
+    /// Saves a dump for each backup that the user has assigned to a node. This must precede the first line, which may stop the node.
+    pub(super) async fn make_backups(&mut self) -> Run<()> {
+        let paths_by_node = self.paths().backups_by_node();
+
+        for &node in paths_by_node.keys() {
+            let master = self.rehearsal.master_of(node);
+            self.write_marker(master).await?;
+        }
+        for (&node, paths) in &paths_by_node {
+            self.save_dump(node).await?;
+            self.disks().supply_backups(node, paths)?;
+        }
+
+        // The node's own dump must differ too, or a mere restart could look like a restore.
+        for &node in paths_by_node.keys() {
+            self.diverge(node).await?;
+            self.save_dump(node).await?;
+        }
+        Ok(())
     }
 }

@@ -29,7 +29,9 @@ use crate::secrets::before_run;
 use crate::workspace::connections::Connections;
 use crate::workspace::files::Files;
 use crate::workspace::hosts::Place;
+use crate::workspace::kernels::Kernels;
 use crate::workspace::kubectl::Kubectl;
+use crate::workspace::upgrades::Upgrades;
 use calls::Calls;
 use std::cell::RefCell;
 use std::ops::{Deref, DerefMut};
@@ -57,12 +59,14 @@ pub struct Shell {
     inputs: Rc<Inputs>,
     /// The variables whose assignments were not simulated, each with the first such line.
     skipped_assignments: OrdMap<String, LineNumber>,
-    state: State<Place>,
+    pub state: State<Place>,
     /// The scopes suspended by interactive logins, such as `ssh HOST` without a command. `exit` restores the
     /// last one.
     pub login_scopes: Vec<Scope>,
     pub connections: Connections,
     pub files: Files,
+    pub kernels: Kernels,
+    pub upgrades: Upgrades,
     pub kubectl: Kubectl,
     /// The virtual time at which `timeout` interrupts the running command.
     deadline_us: Option<u64>,
@@ -121,7 +125,7 @@ pub async fn run(runbook: &Rc<Runbook>, inputs: &Rc<Inputs>, mut rehearsal: Box<
     }
 
     // A backup is judged by the copies of data files that are left, and a password rotation by the variables.
-    shell.record_remaining_copies();
+    shell.disks().record_remaining_copies();
     shell.record_variables();
     shell
 }
@@ -138,6 +142,8 @@ impl Shell {
             login_scopes: Vec::new(),
             connections: Connections::default(),
             files: Files::default(),
+            kernels: Kernels::default(),
+            upgrades: Upgrades::default(),
             kubectl: Kubectl::default(),
             deadline_us: None,
             background: None,

@@ -233,7 +233,7 @@ impl Shell {
 
         let script = match call.source {
             ScriptSource::Inline(script) => script.to_owned(),
-            ScriptSource::File(path) => self.read_file(path)?,
+            ScriptSource::File(path) => self.paths().read_file(path)?,
             ScriptSource::Input => {
                 // `set_options` acts on the current scope.
                 let parent = std::mem::replace(&mut self.scope, scope);

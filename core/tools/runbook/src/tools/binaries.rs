@@ -45,9 +45,9 @@ pub(super) fn refuse_replacement(program: &str, sources: &[String], target: &str
 impl Shell {
     /// Returns the path of the server program that is being run, unless it is the installed one.
     pub(super) fn other_binary(&self) -> Option<String> {
-        let called = &self.files.upgrades.called;
+        let called = &self.upgrades.called;
         let path = if called.contains('/') {
-            self.full_path(called)
+            self.paths().full_path(called)
         } else {
             let folders = self.scope.variables.get("PATH")?.join(" ");
             let mut earlier_folders = folders.split(':').take_while(|folder| *folder != "/usr/bin");
@@ -71,7 +71,7 @@ impl Shell {
                 let number = word.trim_start_matches("redis").trim_start_matches("valkey");
                 is_in(OTHER_BUILDS, word) || number.parse::<u8>().is_ok_and(|major| (5..=12).contains(&major))
             };
-            let first = self.files.upgrades.first_binary.get_or_insert_with(|| path.clone());
+            let first = self.upgrades.first_binary.get_or_insert_with(|| path.clone());
             // Copies in the folders of a machine's nodes differ only in the port.
             let folder =
                 |path: &str| path.replace(char::is_numeric, "").rsplit_once('/').map(|it| it.0.to_owned());
@@ -95,7 +95,7 @@ impl Shell {
         for &node in nodes {
             if !has_process(&self.rehearsal.world, node) {
                 let installed = self.installed_release(node);
-                self.files.upgrades.packaged.entry(node).or_insert(installed);
+                self.upgrades.packaged.entry(node).or_insert(installed);
                 self.install_release(&[node], release)?;
             }
         }

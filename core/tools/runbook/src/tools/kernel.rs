@@ -2,14 +2,15 @@
 //! pages.
 //!
 //! They decide whether a fork succeeds, and how much memory it costs. A runbook changes them with `sysctl`
-//! (`Shell::sysctl`), or by writing to `/proc` and `/sys` (`tune_kernel`). A reboot undoes that
+//! (`FilePrograms::sysctl`), or by writing to `/proc` and `/sys` (`tune_kernel`). A reboot undoes that
 //! (`reset_kernels`), unless the overcommit mode is also in a *boot file* such as `/etc/sysctl.conf`.
 
-use crate::shell::Shell;
 use crate::shell::output::Output;
+use crate::tools::parts::{FilePrograms, Kernel};
 use crate::words::clipped;
-use crate::workspace::files::{FileContent, Kernels};
+use crate::workspace::files::FileContent;
 use crate::workspace::hosts::has_process;
+use crate::workspace::kernels::Kernels;
 use crate::workspace::location::{FileKey, Location};
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::Life;
@@ -40,7 +41,7 @@ fn is_boot_file(path: &str) -> bool {
     path == SYSCTL_CONF || (path.starts_with("/etc/sysctl.d/") && path.ends_with(".conf"))
 }
 
-impl Shell {
+impl Kernel<'_> {
     /// Returns the servers that use the kernel of a location.
     fn servers_on_kernel(&self, location: &Location) -> Result<Vec<NodeId>, String> {
         if location.place.as_ref().is_some_and(|place| place.is_container) {
@@ -54,7 +55,7 @@ impl Shell {
         let mut nodes = match &location.place {
             Some(place) => place.nodes.clone(),
             None if all.iter().all(is_container) => all.clone(),
-            None => self.current_machine(&location.path)?.nodes,
+            None => self.machines().current_machine(&location.path)?.nodes,
         };
         if nodes.iter().any(is_container) {
             nodes = all.into_iter().filter(|node| is_container(node) || nodes.contains(node)).collect();
@@ -92,7 +93,7 @@ impl Shell {
             return Ok(());
         }
 
-        self.files.kernels.initial.entry(node).or_insert(before);
+        self.kernels.initial.entry(node).or_insert(before);
         let name = self.rehearsal.name(node);
         let change = MachineChange::to(MachinePart::Host, &changed);
         self.rehearsal.begin_step();
@@ -102,7 +103,7 @@ impl Shell {
     }
 
     fn set_overcommit(&mut self, node: NodeId, value: &str) -> Run<()> {
-        let host = self.files.kernels.initial.get(&node).copied().unwrap_or(self.host_of(node));
+        let host = self.kernels.initial.get(&node).copied().unwrap_or(self.host_of(node));
         let mode = match value {
             "0" if host.overcommit == Overcommit::OldHeuristic => Overcommit::OldHeuristic,
             "0" => Overcommit::Heuristic,
@@ -130,18 +131,18 @@ impl Shell {
         let world = &self.rehearsal.world;
         let allows_them = world.node_at(node).map_or(has_process(world, node), |it| !it.config().disable_thp);
         if !is_on && allows_them && self.host_of(node).huge_pages {
-            self.files.kernels.keep_huge_pages.insert(node);
+            self.kernels.keep_huge_pages.insert(node);
             let text = format!("{} keeps the huge pages that it has.", self.rehearsal.name(node));
             self.rehearsal.assume(Topic::Script, text, "Restart it to release them.");
             return Ok(());
         }
-        self.files.kernels.keep_huge_pages.remove(&node);
+        self.kernels.keep_huge_pages.remove(&node);
         self.change_host(node, |host| host.huge_pages = is_on)
     }
 
     /// Applies a change of the huge pages that has waited for a node's next start.
     pub(super) fn release_huge_pages(&mut self, node: NodeId) -> Run<()> {
-        if self.files.kernels.keep_huge_pages.remove(&node) {
+        if self.kernels.keep_huge_pages.remove(&node) {
             self.change_host(node, |host| host.huge_pages = false)
         } else {
             Ok(())
@@ -165,7 +166,7 @@ impl Shell {
         }
 
         let nodes = self.servers_on_kernel(location)?;
-        self.files.kernels.files.insert(location.key(), nodes.clone());
+        self.kernels.files.insert(location.key(), nodes.clone());
         match location.path.as_str() {
             OVERCOMMIT_PATH => {
                 nodes.iter().try_for_each(|&node| self.set_overcommit(node, value))?;
@@ -185,17 +186,13 @@ impl Shell {
     }
 
     fn written_text(&self, key: &FileKey) -> &str {
-        if let Some(FileContent::Text(text)) = self.files.created.get(key) { text } else { "" }
+        if let Some(FileContent::Text(text)) = self.created.get(key) { text } else { "" }
     }
 
     /// Returns the overcommit mode in the boot files that the runbook has written on a node's host.
     fn overcommit_at_boot(&self, node: NodeId) -> Option<String> {
-        let boot_files = self
-            .files
-            .kernels
-            .files
-            .iter()
-            .filter(|(key, nodes)| is_boot_file(&key.path) && nodes.contains(&node));
+        let boot_files =
+            self.kernels.files.iter().filter(|(key, nodes)| is_boot_file(&key.path) && nodes.contains(&node));
         let mut keys: Vec<_> = boot_files.map(|it| it.0).collect();
         // /etc/sysctl.conf is loaded last, so it wins.
         keys.order_by_key(|&key| (key.path == SYSCTL_CONF, &key.path));
@@ -208,11 +205,11 @@ impl Shell {
         let off: Vec<NodeId> =
             all.iter().filter(|it| it.1.process == Life::PowerLost).map(|it| it.0).collect();
         for node in off {
-            let Kernels { files, keep_huge_pages, initial } = &mut self.files.kernels;
+            let Kernels { files, keep_huge_pages, initial } = &mut *self.kernels;
             for (key, _) in
                 files.iter().filter(|(key, nodes)| !is_boot_file(&key.path) && nodes.contains(&node))
             {
-                self.files.created.remove(key);
+                self.created.remove(key);
             }
             keep_huge_pages.remove(&node);
             if let Some(old) = initial.get(&node).copied() {
@@ -227,27 +224,30 @@ impl Shell {
         }
         Ok(())
     }
+}
 
+impl FilePrograms<'_> {
     /// Runs `sysctl`, and returns its status. `None` if it concerns no simulated setting.
     pub(super) fn sysctl(&mut self, args: &[String]) -> Run<Option<i32>> {
         let options = Options::of(args, "");
-        let location = self.location(OVERCOMMIT_PATH);
-        args.iter().map(String::as_str).try_for_each(|line| self.refuse_commit_limit(line))?;
+        let location = self.paths().location(OVERCOMMIT_PATH);
+        args.iter().map(String::as_str).try_for_each(|line| self.kernel().refuse_commit_limit(line))?;
 
         // Find the new overcommit mode: in all boot files, in the named files, or in the arguments.
         let value = if options.has("system") {
-            let has_file = self.files.kernels.files.keys().any(|key| is_boot_file(&key.path));
-            let nodes = if has_file { self.servers_on_kernel(&location)? } else { Vec::new() };
-            nodes.first().and_then(|&node| self.overcommit_at_boot(node))
+            let has_file = self.kernels.files.keys().any(|key| is_boot_file(&key.path));
+            let nodes = if has_file { self.kernel().servers_on_kernel(&location)? } else { Vec::new() };
+            nodes.first().and_then(|&node| self.kernel().overcommit_at_boot(node))
         } else if options.has("p f load") {
             let named = options.value("load").filter(|path| !path.is_empty());
             let paths = options.rest.iter().map(String::as_str).chain(named);
             let default_file = (options.rest.is_empty() && named.is_none()).then_some(SYSCTL_CONF);
-            let keys: Vec<_> = paths.chain(default_file).map(|path| self.location(path).key()).collect();
-            keys.iter()
-                .flat_map(|key| self.written_text(key).lines())
-                .try_for_each(|line| self.refuse_commit_limit(line))?;
-            overcommit_in(keys.iter().flat_map(|key| self.written_text(key).lines())).map(str::to_owned)
+            let keys: Vec<_> =
+                paths.chain(default_file).map(|path| self.paths().location(path).key()).collect();
+            let kernel = self.kernel();
+            let lines = || keys.iter().flat_map(|key| kernel.written_text(key).lines());
+            lines().try_for_each(|line| kernel.refuse_commit_limit(line))?;
+            overcommit_in(lines()).map(str::to_owned)
         } else {
             overcommit_in(options.rest.iter().map(String::as_str)).map(str::to_owned)
         };
@@ -260,21 +260,21 @@ impl Shell {
             Some(value) if value.contains(char::is_whitespace) || value.is_empty() => {
                 return Err("The kernel rejects this overcommit mode. Write 0, 1 or 2.".into());
             }
-            Some(value) => self.store(&location, FileContent::Text(value))?,
+            Some(value) => self.disks().store(&location, FileContent::Text(value))?,
             None if has_one_setting
                 && options.rest[0] == OVERCOMMIT
-                && !self.written_text(&location.key()).is_empty() => {}
+                && !self.kernel().written_text(&location.key()).is_empty() => {}
             None => return Ok(None),
         }
 
         let name = if options.has("n values") { String::new() } else { format!("{OVERCOMMIT} = ") };
-        let shown = name + self.written_text(&location.key());
+        let shown = name + self.kernel().written_text(&location.key());
         if options.has("q quiet") {
             Ok(Some(0))
         } else if has_one_setting {
-            self.print(&shown).map(Some)
+            self.state.print(&shown).map(Some)
         } else {
-            self.print_unknown("sysctl").map(Some)
+            self.state.print_unknown("sysctl").map(Some)
         }
     }
 }

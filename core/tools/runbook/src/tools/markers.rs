@@ -40,7 +40,7 @@ impl Shell {
     }
 
     /// Sets a master's marker to the current time. Returns whether the write succeeded.
-    pub(super) async fn write_marker(&mut self, node: NodeId) -> Run<bool> {
+    pub async fn write_marker(&mut self, node: NodeId) -> Run<bool> {
         let Some(server) = self.rehearsal.world.node_at(node) else { return Ok(false) };
         let is_served = |name: &String| {
             server.cluster().is_none_or(|it| it.myself().slots.contains(key_slot(name.as_bytes())))
@@ -67,7 +67,7 @@ impl Shell {
     }
 
     /// Makes a node's live data differ from the backups that were made of it.
-    pub(super) async fn diverge(&mut self, node: NodeId) -> Run<()> {
+    pub async fn diverge(&mut self, node: NodeId) -> Run<()> {
         let master = self.rehearsal.master_of(node);
         if self.write_marker(master).await? {
             self.rehearsal.journal.diverged.insert(master);

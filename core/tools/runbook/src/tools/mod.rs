@@ -18,6 +18,7 @@ mod kernel;
 mod kubectl;
 mod markers;
 mod packages;
+mod parts;
 mod processes;
 mod redis_server;
 mod remote;
@@ -74,12 +75,12 @@ impl Shell {
             return result;
         }
         if name == "stat"
-            && let Some(size) = self.size_of_copy(args)
+            && let Some(size) = self.paths().size_of_copy(args)
         {
             return self.print(&size);
         }
         if name == "sysctl"
-            && let Some(status) = self.sysctl(args)?
+            && let Some(status) = self.file_programs().sysctl(args)?
         {
             return Ok(status);
         }
@@ -108,7 +109,8 @@ impl Shell {
             "ps" => self.ps(args),
             "reboot" | "poweroff" | "shutdown" => self.power_off_or_reboot(name, args).await,
             "hostname" => {
-                let entry = self.rehearsal.world.node_entry(self.current_machine("hostname")?.nodes[0]);
+                let entry =
+                    self.rehearsal.world.node_entry(self.machines().current_machine("hostname")?.nodes[0]);
                 let answer = entry.map(|entry| {
                     if args.iter().any(|arg| arg.eq_ignore_ascii_case("-i")) { entry.ip } else { entry.name }
                 });
@@ -117,19 +119,19 @@ impl Shell {
             "rm" => files::commands::change(self, name, args),
             "cp" | "scp" | "rsync" | "mv" => files::commands::copy(self, name, args),
             "mkdir" => {
-                self.check_permissions(name, args);
+                self.disks().check_permissions(name, args);
                 files::commands::change(self, name, args)
             }
             "nc" => self.netcat(args).await,
             "ls" => files::commands::ls(self, args),
-            "sync" => self.sync(),
-            "find" => self.find_files(args),
-            "gzip" | "gunzip" | "zcat" => self.gzip(name, args),
+            "sync" => self.disks().sync(),
+            "find" => self.file_programs().find_files(args),
+            "gzip" | "gunzip" | "zcat" => self.file_programs().gzip(name, args),
             "uname" if args.iter().all(|arg| arg == "-s") => self.print("Linux\n"),
             _ if is_in(READERS, name) => self.run_read_only(name),
-            _ if name.starts_with("mkfs") => self.make_file_system(),
+            _ if name.starts_with("mkfs") => self.disks().make_file_system(),
             _ if NO_EFFECT_PROGRAMS.contains(&name) && self.conditions == 0 => {
-                self.check_permissions(name, args);
+                self.disks().check_permissions(name, args);
                 self.rehearsal.record_output(
                     &format!("`{name}` changes nothing in the simulator, and takes no time."),
                     1,

@@ -35,11 +35,11 @@ impl Shell {
             ).into());
         }
         if let Some(release) = change.release.filter(|_| change.removes && !change.is_tools) {
-            self.files.upgrades.uninstalled.insert(release.product().to_ascii_lowercase());
+            self.upgrades.uninstalled.insert(release.product().to_ascii_lowercase());
         }
 
         // Narrow the machine's nodes down to those that this package affects.
-        let mut nodes = self.current_machine(name)?.nodes;
+        let mut nodes = self.machines().current_machine(name)?.nodes;
         let world = &self.rehearsal.world;
         nodes.retain(|&node| world.program_of(node).is_some_and(|kind| change.programs.contains(&kind)));
         if change.is_tools {
@@ -100,9 +100,9 @@ impl Shell {
             let starts = self.starts_of(node);
             for is_valkey in [false, true].into_iter().filter(|&it| named.is_none_or(|named| named == it)) {
                 if change.removes {
-                    self.files.upgrades.absent.insert(Package { node, is_valkey }, starts);
+                    self.upgrades.absent.insert(Package { node, is_valkey }, starts);
                 } else if is_added {
-                    self.files.upgrades.absent.remove(&Package { node, is_valkey });
+                    self.upgrades.absent.remove(&Package { node, is_valkey });
                 }
             }
             change.removes || is_added || !self.lacks_package(node, "")
@@ -111,7 +111,7 @@ impl Shell {
 
     /// Returns whether a node's package was removed: that of the product in `name`, or else of its own.
     pub(super) fn lacks_package(&self, node: NodeId, name: &str) -> bool {
-        let upgrades = &self.files.upgrades;
+        let upgrades = &self.upgrades;
         let runs_valkey = self.installed_release(node).is_valkey;
         let is_valkey = name.contains("valkey") || (runs_valkey && !name.contains("redis"));
         // If the node has started since the removal, as by `:restart`, assume that its server was installed
@@ -149,8 +149,9 @@ impl Shell {
             )
         };
         let is_data = |path: &String| {
-            let at = self.location(path);
-            self.data_at(&at) != Ok(None) || (!at.is_conf() && self.refuse_around_data(&at).is_err())
+            let at = self.paths().location(path);
+            self.paths().data_at(&at) != Ok(None)
+                || (!at.is_conf() && self.paths().refuse_around_data(&at).is_err())
         };
 
         // Once the server's package is gone, `autopurge` also purges the tools.
@@ -159,7 +160,7 @@ impl Shell {
             && purges(args)
             && removes_unnamed(args)
             && package_change(name, args).is_none()
-            && self.current_machine(name).is_ok_and(lacks_package)
+            && self.machines().current_machine(name).is_ok_and(lacks_package)
         {
             return Err(PURGE_NOT_SIMULATED.into());
         }
@@ -172,7 +173,7 @@ impl Shell {
                 "Write what happens to the server, such as `:restart NODE`"
             }
             "chmod"
-                if others.iter().any(|path| self.location(path).is_conf())
+                if others.iter().any(|path| self.paths().location(path).is_conf())
                     && removes_read_access(first, args) =>
             {
                 return Err("A configuration that the server cannot read is not simulated. Keep it readable for the server.".into());

@@ -23,9 +23,10 @@ impl Shell {
             return Err("A node starts with its redis.conf here, and accepts no other settings. Put them into the file.".into());
         }
 
-        let nodes = self.nodes_for_unit(&format!("{name} {} {}", self.scope.folder, args.join(" ")))?;
+        let nodes =
+            self.machines().nodes_for_unit(&format!("{name} {} {}", self.scope.folder, args.join(" ")))?;
         // No package owns /usr/local.
-        if self.files.upgrades.called.starts_with("/usr/local/") {
+        if self.upgrades.called.starts_with("/usr/local/") {
             if nodes.iter().any(|&node| self.lacks_package(node, name)) {
                 let why = format!("The version of a server in /usr/local is unknown. {RESTART_AS}");
                 self.rehearsal.mark_unchecked(&why);
@@ -39,7 +40,7 @@ impl Shell {
 
         // A simulated node always starts with its own file, which a real server would not find by itself.
         let is_other_port =
-            |port: &str| nodes.iter().all(|&node| self.config_of(node).port.to_string() != port);
+            |port: &str| nodes.iter().all(|&node| self.paths().config_of(node).port.to_string() != port);
         let port = call.options.iter().rfind(|option| option.name == "port").map(|option| option.values[0]);
         if call.file.is_none() || port.is_some_and(is_other_port) {
             let why = "A start without the node's configuration file, or on another port, is not simulated. \

@@ -10,6 +10,7 @@ use super::kubectl::network::Route;
 use super::processes::machines::Until;
 use crate::shell::output::Output;
 use crate::shell::{Scope, Shell};
+use crate::tools::parts::Machines;
 use crate::workspace::hosts::{Place, is_loopback, unknown_machine};
 use vitrine_core::sim::Life;
 use vitrine_machine::processes::{Grace, Sender};
@@ -43,18 +44,20 @@ pub enum Remote<'a> {
     Login,
 }
 
-impl Shell {
+impl Machines<'_> {
     /// Returns the machine that commands currently run on.
     pub(super) fn current_machine(&self, what: &str) -> Result<Place, String> {
         let world = &self.rehearsal.world;
-        let only = || Place::named(&self.rehearsal, "localhost").ok().filter(|place| place.nodes.len() == 1);
+        let only = || Place::named(self.rehearsal, "localhost").ok().filter(|place| place.nodes.len() == 1);
         self.scope.place.clone().or_else(only).ok_or_else(|| unknown_machine(world, what))
     }
 
     pub(super) fn process_state(&self, node: NodeId) -> Option<Life> {
         self.rehearsal.world.node_entry(node).map(|entry| entry.process)
     }
+}
 
+impl Shell {
     /// Runs something remotely. The program forwards all of its input, whether the remote command reads it or not.
     pub(super) async fn run_attached(&mut self, attached: Attached, scope: Scope, remote: Remote<'_>) -> Run {
         let Attached { program, advice, has_input, has_terminal } = attached;
@@ -122,7 +125,7 @@ impl Shell {
             Some(place) => place,
             None => Place::named(&self.rehearsal, host)?,
         };
-        if place.nodes.iter().all(|&node| self.process_state(node) == Some(Life::PowerLost)) {
+        if place.nodes.iter().all(|&node| self.machines().process_state(node) == Some(Life::PowerLost)) {
             self.rehearsal.advance(wait_us.min(self.time_left_us())).await?;
             let text = format!("ssh: connect to host {host} port 22: Connection timed out");
             return self.fail(text, "The machine is down. Wait until it is up again.", SSH_FAILED);
@@ -145,7 +148,7 @@ impl Shell {
 
     /// Returns the scope of a command in a container; `None`, after an error message, if the container does not run.
     pub(super) fn container_scope(&mut self, container: &str, place: Place) -> Run<Option<Scope>> {
-        let state = match self.process_state(place.nodes[0]) {
+        let state = match self.machines().process_state(place.nodes[0]) {
             Some(Life::Running) => return Ok(Some(Scope::at(place))),
             Some(Life::Paused) => "paused",
             _ => "not running",
@@ -161,10 +164,12 @@ impl Shell {
         let port = port_of(port)?;
         if port == 22 {
             let nodes = Place::named(&self.rehearsal, host)?.nodes;
-            return Ok(nodes.iter().any(|&node| self.process_state(node) != Some(Life::PowerLost)));
+            return Ok(nodes
+                .iter()
+                .any(|&node| self.machines().process_state(node) != Some(Life::PowerLost)));
         }
         let Route::Node(node) = self.route(Some(host), Some(port), false).await? else { return Ok(false) };
-        let is_open = self.process_state(node).is_some_and(|life| life.has_process());
+        let is_open = self.machines().process_state(node).is_some_and(|life| life.has_process());
         if !is_open {
             self.print_diagnostic(&format!(
                 "connect to {host} port {port} (tcp) failed: Connection refused"

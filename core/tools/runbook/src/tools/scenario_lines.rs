@@ -31,14 +31,14 @@ impl Shell {
                 if let Op::Restart { node, .. } | Op::Start { node } = &op
                     && let Some(node) = self.rehearsal.world.node_index(node)
                 {
-                    self.release_huge_pages(node)?;
-                    self.record_start(node);
+                    self.kernel().release_huge_pages(node)?;
+                    self.disks().record_start(node);
                 }
                 if let Op::StartWorkload { name, workload, .. } = &op {
                     self.rehearsal.track_clients(name, &workload.seeds);
                 }
                 self.rehearsal.act(op)?;
-                self.reset_kernels()?;
+                self.kernel().reset_kernels()?;
                 self.rehearsal.observe();
                 Ok(0)
             }

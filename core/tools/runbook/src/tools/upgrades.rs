@@ -15,7 +15,6 @@
 //!   `/opt/redis-7.2`. `binaries.rs` fills it. Starting the usual program again restores that release.
 
 use super::binaries::RESTART_AS;
-use super::docker::compose::is_compose_file;
 use super::docker::volumes::AnonymousVolumes;
 use crate::findings::NODE_NAMES;
 use crate::shell::Shell;
@@ -25,26 +24,12 @@ use crate::workspace::upgrades::ImageEdit;
 use vitrine_core::sim::model::{Op, Restored};
 use vitrine_core::sim::stored;
 use vitrine_core::version::{Behavior, Version};
-use vitrine_import::path::file_name;
 use vitrine_import::release::{Release, image_of};
 use vitrine_kubernetes::image::Image;
 use vitrine_machine::processes::Grace;
 use vitrine_report::runbook::{Finding, Topic};
 use vitrine_report::{Level, NodeId};
-use vitrine_shell::options::Options;
-use vitrine_shell::{Run, sed};
-
-/// Returns the pattern and the replacement of a `sed` command such as `s|redis:7.0|redis:7.2|g`.
-fn substitution(script: &str) -> Option<(&str, &str)> {
-    let rest = script.trim().strip_prefix('s')?;
-    let parts: Vec<&str> = rest.split(rest.chars().next()?).collect();
-    if let ["", pattern, replacement, "" | "g"] = parts[..] { Some((pattern, replacement)) } else { None }
-}
-
-/// Returns the image in a text such as `image: "redis:7.2"`.
-fn image_in(text: &str) -> &str {
-    text.trim().trim_start_matches("image:").trim().trim_matches(['"', '\''])
-}
+use vitrine_shell::Run;
 
 /// Returns whether Docker Hub is known to lack a repository. Only `redis` needs no namespace.
 fn is_missing_from_docker_hub(Image { owner, name, .. }: Image<'_>) -> bool {
@@ -67,7 +52,7 @@ impl Shell {
 
     /// Returns the image of the container that commands run in, if that is known.
     pub fn current_image(&self) -> Option<&str> {
-        if let Some(image) = &self.files.upgrades.client_image {
+        if let Some(image) = &self.upgrades.client_image {
             return Some(image);
         }
         let place = self.scope.place.as_ref().filter(|place| place.is_container)?;
@@ -79,7 +64,7 @@ impl Shell {
 
     /// Returns the image that a node's container was created from, if a file or a command has named it.
     fn named_image(&self, node: NodeId) -> Option<&str> {
-        let edited = self.files.upgrades.applied.get(&node);
+        let edited = self.upgrades.applied.get(&node);
         let edited = edited.filter(|_| !self.rehearsal.containers.created.contains_key(&node));
         edited.or(self.rehearsal.container(node).image.as_ref()).map(String::as_str)
     }
@@ -97,7 +82,7 @@ impl Shell {
     }
 
     /// Makes the check incomplete if an image cannot be pulled. The `old` image may be a local one.
-    pub(super) fn check_image(&mut self, old: &str, image: &str, release: Release) {
+    pub(in crate::tools) fn check_image(&mut self, old: &str, image: &str, release: Release) {
         let old = Image::of(old);
         let new = Image::of(image);
         if is_missing_from_docker_hub(new) && (new.owner, new.name) != (old.owner, old.name) {
@@ -118,7 +103,7 @@ impl Shell {
 
     /// Returns whether Redis and Valkey are both installed on a node's machine.
     pub(super) fn has_other_product(&self, node: NodeId) -> bool {
-        self.files.upgrades.beside.contains_key(&node)
+        self.upgrades.beside.contains_key(&node)
     }
 
     /// Returns the release that a node would start as.
@@ -174,7 +159,7 @@ impl Shell {
     fn changes_product(&self) -> bool {
         let mentions = |product: &str| {
             self.rehearsal.mentions(&format!("{product}-server"))
-                || self.files.upgrades.uninstalled.contains(product)
+                || self.upgrades.uninstalled.contains(product)
                 || ["stop", "start", "--now"]
                     .iter()
                     .any(|verb| self.rehearsal.mentions(&format!("{verb} {product}")))
@@ -190,7 +175,7 @@ impl Shell {
             if !self.changes_product() || self.installed_release(node).is_valkey == release.is_valkey {
                 nodes.push(node);
             } else if !removes {
-                self.files.upgrades.beside.insert(node, release);
+                self.upgrades.beside.insert(node, release);
                 self.rehearsal.record_output("This is installed beside the server, which keeps running.", 1);
             }
         }
@@ -199,7 +184,7 @@ impl Shell {
     /// Installs a package. Returns whether it names a version, or another product than the nodes run.
     pub(super) fn install_package(&mut self, nodes: &[NodeId], release: Option<Release>) -> Run<bool> {
         // The new package replaces the one that these nodes would have returned to.
-        self.files.upgrades.packaged.retain(|node, _| !nodes.contains(node));
+        self.upgrades.packaged.retain(|node, _| !nodes.contains(node));
         let is_redis = |node: &NodeId| !self.installed_release(*node).is_valkey;
         match release.filter(|it| it.major.is_some() || (it.is_valkey && nodes.iter().any(is_redis))) {
             Some(release) => {
@@ -218,7 +203,7 @@ impl Shell {
                 continue;
             }
             // A node that last ran another binary returns to its package's release.
-            if let Some(release) = self.files.upgrades.packaged.remove(&node) {
+            if let Some(release) = self.upgrades.packaged.remove(&node) {
                 self.install(node, release)?;
             }
             let old_version = self.installed(node);
@@ -229,11 +214,11 @@ impl Shell {
             // Switch to the product in `beside`. Without one, assume the newest Valkey (an empty version).
             // Redis has no such default, because Valkey also installs itself as redis-server.
             let newest = Release::parse(true, "").filter(|_| wants_valkey);
-            if let Some(release) = self.files.upgrades.beside.get(&node).copied().or(newest) {
+            if let Some(release) = self.upgrades.beside.get(&node).copied().or(newest) {
                 let old = self.rehearsal.release_of(node, old_version);
                 let version = release.version();
                 // The old product stays installed, for a rollback.
-                self.files.upgrades.beside.insert(node, old);
+                self.upgrades.beside.insert(node, old);
                 let text = format!(
                     "The check assumes that {version} starts with the configuration and the data directory of {old_version}."
                 );
@@ -252,68 +237,21 @@ impl Shell {
         Ok(())
     }
 
-    /// Handles `sed -i` on a Compose file. Returns whether the edit was a change of the image.
-    pub(super) fn edit_image(&mut self, options: &Options<'_>, scripts: &[&str], file: &str) -> Run<bool> {
-        let ([script], true) = (scripts, is_compose_file(file_name(file))) else { return Ok(false) };
-        let Some((pattern, replacement)) = substitution(script) else { return Ok(false) };
-        let image = image_in(replacement);
-        let line = self.rehearsal.line;
-        let Some(release) = Release::of_image(image) else { return Ok(false) };
-
-        // Apply the script to each node's `image:` line. A node without a known image is assumed to match.
-        let nodes: Vec<NodeId> = self.rehearsal.world.present_nodes().iter().map(|it| it.0).collect();
-        let mut has_matched = false;
-        let mut is_assumed = false;
-        for node in nodes {
-            let edited = self.files.upgrades.images.get(&node).map(String::as_str);
-            let old = edited.or(self.rehearsal.world.spec(node).container.image.as_deref());
-            let Some(before) = old.map(|old| format!("    image: {old}\n")) else {
-                has_matched = true;
-                is_assumed = true;
-                self.files.upgrades.outdated.insert(node, ImageEdit { release, line });
-                continue;
-            };
-            let after = sed(self, options, scripts, &before)?.text;
-            if after != before {
-                has_matched = true;
-                let new = image_in(&after);
-                let release = Release::of_image(new).unwrap_or(release);
-                self.check_image(image_in(&before), new, release);
-                self.files.upgrades.outdated.insert(node, ImageEdit { release, line });
-                self.files.upgrades.images.insert(node, new.to_owned());
-            }
-        }
-
-        if is_assumed {
-            self.check_image(image_in(pattern), image, release);
-            self.rehearsal.assume(
-                Topic::Script,
-                format!("The check assumes that this gives every server the image `{}`.", clipped(image, 1)),
-                "",
-            );
-        } else if !has_matched {
-            self.rehearsal.mark_unchecked(
-                "This `sed` changes no server's image, so no version changes. Make its pattern match the image in the opened Compose file.",
-            );
-        }
-        Ok(true)
-    }
-
     /// Stops the containers that `docker compose up` recreates because their image has changed.
     pub(super) async fn use_edited_image(&mut self, nodes: &[NodeId], grace: Grace) -> Run<()> {
         let outdated: Vec<(NodeId, Release)> = nodes
             .iter()
-            .filter_map(|node| Some((*node, self.files.upgrades.outdated.remove(node)?.release)))
+            .filter_map(|node| Some((*node, self.upgrades.outdated.remove(node)?.release)))
             .collect();
         if !outdated.is_empty() {
             let nodes: Vec<NodeId> = outdated.iter().map(|it| it.0).collect();
             self.stop(&nodes, grace).await?;
-            self.discard_containers(&nodes, AnonymousVolumes::Kept)?;
+            self.disks().discard_containers(&nodes, AnonymousVolumes::Kept)?;
         }
         for (node, _) in &outdated {
-            if let Some(image) = self.files.upgrades.images.get(node).cloned() {
+            if let Some(image) = self.upgrades.images.get(node).cloned() {
                 self.compare_images(*node, &image);
-                self.files.upgrades.applied.insert(*node, image);
+                self.upgrades.applied.insert(*node, image);
             }
         }
         outdated.into_iter().try_for_each(|(node, release)| self.install_release(&[node], release))
@@ -321,7 +259,7 @@ impl Shell {
 
     /// After the last line, warns of edited images that no container was created from.
     pub fn report_unused_images(&mut self) {
-        for (node, ImageEdit { release, line }) in std::mem::take(&mut self.files.upgrades.outdated) {
+        for (node, ImageEdit { release, line }) in std::mem::take(&mut self.upgrades.outdated) {
             let own = self.installed_release(node);
             if (own.is_valkey, own.number()) != (release.is_valkey, release.number()) {
                 let text = format!("The new image was never applied to {NODE_NAMES}.");

@@ -4,10 +4,8 @@
 //! elsewhere.
 
 use super::location::{FileKey, HOME};
-use super::upgrades::Upgrades;
 use crate::journal::{Storage, StoredCopy};
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_core::sim::machine::Host;
 use vitrine_report::NodeId;
 
 /// What is at a path.
@@ -59,8 +57,6 @@ pub struct Files {
     pub storages: OrdMap<FileKey, Storage>,
     /// The replies to `CONFIG GET dir`, by node.
     pub reported_dirs: OrdMap<NodeId, String>,
-    pub upgrades: Upgrades,
-    pub kernels: Kernels,
     /// The processes whose mounted configuration file was replaced on the host.
     pub old_inodes: OrdSet<Process>,
     /// The files that programs have printed, by the index in their handles.
@@ -90,15 +86,4 @@ impl Files {
         let folders = folders.filter_map(|(key, _)| Some(inner(key)? + "/"));
         folders.chain(self.created.keys().filter_map(inner)).collect()
     }
-}
-
-/// The kernel settings that a runbook has changed, such as transparent huge pages.
-#[derive(Default)]
-pub struct Kernels {
-    /// Each node's host before the first change. Its settings return at a reboot.
-    pub initial: OrdMap<NodeId, Host>,
-    /// For each file with a setting, the nodes on its host.
-    pub files: OrdMap<FileKey, Vec<NodeId>>,
-    /// The servers that keep their huge pages until they restart.
-    pub keep_huge_pages: OrdSet<NodeId>,
 }

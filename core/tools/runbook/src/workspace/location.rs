@@ -121,6 +121,12 @@ pub fn normalized(path: &str) -> String {
     format!("{}{}", if path.starts_with('/') { "/" } else { "" }, parts.join("/"))
 }
 
+/// Resolves a path against a working directory, which is empty for the home directory, and normalises it.
+pub fn full_path(folder: &str, path: &str) -> String {
+    let is_relative = !path.starts_with(['/', '~']) && !folder.is_empty();
+    normalized(&if is_relative { format!("{folder}/{path}") } else { path.to_owned() })
+}
+
 /// Resolves a path on a host. A script starts in its home directory, which is also a Compose project's folder.
 pub fn absolute(path: &str) -> String {
     join(HOME, path.strip_prefix("~/").unwrap_or(path))

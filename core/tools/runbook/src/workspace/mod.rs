@@ -5,6 +5,7 @@
 pub mod connections;
 pub mod files;
 pub mod hosts;
+pub mod kernels;
 pub mod kubectl;
 pub mod localhost;
 pub mod location;

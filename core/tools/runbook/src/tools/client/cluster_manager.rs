@@ -61,7 +61,8 @@ impl Shell {
         let mut nodes = Vec::new();
         for arg in args.iter_mut().skip(from).filter(|arg| arg.contains(':')).take(addresses_max) {
             let Some((host, port)) = arg.rsplit_once(':') else { continue };
-            let image = self.pod_shell().and_then(|shell| Image::of(&shell.environment.image).release());
+            let image =
+                self.machines().pod_shell().and_then(|shell| Image::of(&shell.environment.image).release());
             if addresses_max > 1
                 && !host.is_empty()
                 && host.parse::<std::net::IpAddr>().is_err()

@@ -45,7 +45,7 @@ pub(in crate::tools) fn unknown_client(what: &str, instead: &str) -> String {
 impl Shell {
     /// Returns whose client runs under a name on the current machine.
     pub(in crate::tools) fn client_product(&self, program: &str) -> Product {
-        if let Some(image) = &self.files.upgrades.client_image {
+        if let Some(image) = &self.upgrades.client_image {
             return Release::of_image(image).map_or(Product::Unknown, |it| Product::of(it.version()));
         }
 
@@ -77,11 +77,8 @@ impl Shell {
     /// Returns the release of the current container's client. That of a host's client is unknown.
     pub(in crate::tools) fn client_release(&self) -> Option<Release> {
         let release = Release::of_image(self.current_image()?)?;
-        let place = self
-            .scope
-            .place
-            .as_ref()
-            .filter(|it| it.pod.is_none() && self.files.upgrades.client_image.is_none());
+        let place =
+            self.scope.place.as_ref().filter(|it| it.pod.is_none() && self.upgrades.client_image.is_none());
         // `:restart NODE as VERSION` upgrades a container without naming an image.
         Some(place.map_or(release, |it| self.installed_release(it.nodes[0])))
     }

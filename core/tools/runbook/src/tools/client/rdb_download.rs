@@ -41,8 +41,8 @@ impl From<Halt> for Failure {
 impl Shell {
     pub(in crate::tools) async fn download_rdb(&mut self, session: &Session, path: &str) -> Run {
         let to_output = matches!(path, "-" | "/dev/stdout");
-        let location = self.location(path);
-        if !to_output && self.pod_shell().is_some() {
+        let location = self.paths().location(path);
+        if !to_output && self.machines().pod_shell().is_some() {
             return Err("A runbook cannot write files inside a pod here. Write `--rdb -`, and redirect the output of `kubectl exec`.".into());
         }
 
@@ -54,8 +54,11 @@ impl Shell {
             Ok(dump) => dump,
             Err(Failure::Halted(halt)) => return Err(halt),
             Err(Failure::Reported(text)) => {
-                if !to_output && self.entry(&location).is_none() && self.data_at(&location) == Ok(None) {
-                    self.set_entry(&location, Entry::Missing)?;
+                if !to_output
+                    && self.paths().entry(&location).is_none()
+                    && self.paths().data_at(&location) == Ok(None)
+                {
+                    self.disks().set_entry(&location, Entry::Missing)?;
                 }
                 return self.fail(
                     text,
@@ -67,7 +70,7 @@ impl Shell {
 
         let node = session.node;
         self.record_download(DownloadedDump { node, requested_us, bytes: dump.as_slice().into() });
-        let stored = self.new_copy_path("dump.rdb");
+        let stored = self.disks().new_copy_path("dump.rdb");
         let name = self.rehearsal.name(node);
         self.rehearsal.act(Op::Upload { node: name, path: stored.clone(), body: dump.into() })?;
 
@@ -78,7 +81,7 @@ impl Shell {
         );
 
         let status = if to_output {
-            self.print_file(FileContent::Copy { node, path: stored }, None)?
+            self.file_programs().print_file(FileContent::Copy { node, path: stored }, None)?
         } else {
             self.save_download(node, stored, path)?
         };
@@ -90,28 +93,28 @@ impl Shell {
 
     /// Writes a dump that is at `stored` on its node's disk to the script's `path`.
     fn save_download(&mut self, node: NodeId, stored: String, path: &str) -> Run {
-        let location = self.location(path);
-        let data = self.data_at(&location)?;
+        let location = self.paths().location(path);
+        let data = self.paths().data_at(&location)?;
         let is_folder = path.ends_with(['/', '.'])
-            || matches!(self.entry(&location), Some(Entry::Folder | Entry::NewFolder))
+            || matches!(self.paths().entry(&location), Some(Entry::Folder | Entry::NewFolder))
             || data.as_ref().is_some_and(|it| it.pattern == "*");
         if is_folder
             || path.is_empty()
-            || parent(&location).is_some_and(|it| self.entry(&it) == Some(Entry::Missing))
+            || parent(&location).is_some_and(|it| self.paths().entry(&it) == Some(Entry::Missing))
         {
             let why = if is_folder { IS_DIRECTORY } else { NOT_FOUND };
             let text = format!("Error opening '{}': {why}", clipped(path, 1));
             return self.fail(text, "Name a file in a folder that exists.", 1);
         }
 
-        self.check_backup_kept(&location);
+        self.disks().check_backup_kept(&location);
         match data {
             // Replacing a server's own dump with a fresh one is a save, not a restore.
-            Some(data) if data.node == node && data.pattern == self.config_of(node).dbfilename => {
-                self.copy_file((node, &stored), (node, &data.pattern))?
+            Some(data) if data.node == node && data.pattern == self.paths().config_of(node).dbfilename => {
+                self.disks().copy_file((node, &stored), (node, &data.pattern))?
             }
-            Some(_) => self.put_file(&location, FileContent::Copy { node, path: stored })?,
-            None => self.store(&location, FileContent::Copy { node, path: stored })?,
+            Some(_) => self.disks().put_file(&location, FileContent::Copy { node, path: stored })?,
+            None => self.disks().store(&location, FileContent::Copy { node, path: stored })?,
         }
         Ok(0)
     }

@@ -7,6 +7,7 @@
 
 use super::volumes::{AnonymousVolumes, data_mount};
 use crate::shell::Shell;
+use crate::tools::parts::Machines;
 use crate::tools::processes::machines::Until;
 use crate::words::{clipped, file_name};
 use crate::workspace::hosts::resolve_each;
@@ -31,21 +32,7 @@ pub(in crate::tools) fn is_compose_file(name: &str) -> bool {
     name.contains("compose") && (name.ends_with(".yml") || name.ends_with(".yaml"))
 }
 
-impl Shell {
-    pub(super) async fn compose_up(&mut self, options: &Options<'_>) -> Run {
-        if !options.has("d detach wait no-start") && self.backgrounds == 0 {
-            return Err("Without `-d`, `docker compose up` does not return. Add `-d`.".into());
-        }
-        let (named, unknown) = resolve_each(&self.rehearsal, &options.rest, |name| {
-            self.containers(Frontend::Compose, &[name.to_owned()])
-        });
-        let nodes = if options.rest.is_empty() { self.containers(Frontend::Compose, &[])? } else { named };
-        self.require_managed(&nodes)?;
-
-        let status = if nodes.is_empty() { 0 } else { self.start_services(&nodes, options).await? };
-        unknown.map(|()| status)
-    }
-
+impl Machines<'_> {
     /// Refuses the containers that no Compose project has.
     pub(super) fn require_managed(&self, nodes: &[NodeId]) -> Run<()> {
         if nodes.iter().any(|node| self.rehearsal.containers.created.contains_key(node)) {
@@ -54,20 +41,49 @@ impl Shell {
         Ok(())
     }
 
+    /// Returns the nodes of the services that these nodes depend on.
+    pub(in crate::tools) fn dependencies(&self, nodes: &[NodeId]) -> Result<Vec<NodeId>, String> {
+        let named = nodes.iter().flat_map(|&node| &self.rehearsal.world.spec(node).container.dependencies);
+        let services: OrdSet<&str> = named.map(String::as_str).collect();
+        let mut found = OrdSet::new();
+        for service in services {
+            found.extend(self.containers(Frontend::Compose, &[service.to_owned()])?);
+        }
+        Ok(found.into_iter().filter(|node| !nodes.contains(node)).collect())
+    }
+}
+
+impl Shell {
+    pub(super) async fn compose_up(&mut self, options: &Options<'_>) -> Run {
+        if !options.has("d detach wait no-start") && self.backgrounds == 0 {
+            return Err("Without `-d`, `docker compose up` does not return. Add `-d`.".into());
+        }
+        let (named, unknown) = resolve_each(&self.rehearsal, &options.rest, |name| {
+            self.machines().containers(Frontend::Compose, &[name.to_owned()])
+        });
+        let nodes =
+            if options.rest.is_empty() { self.machines().containers(Frontend::Compose, &[])? } else { named };
+        self.machines().require_managed(&nodes)?;
+
+        let status = if nodes.is_empty() { 0 } else { self.start_services(&nodes, options).await? };
+        unknown.map(|()| status)
+    }
+
     /// Starts these nodes and their dependencies, and first recreates those whose definitions have changed.
     async fn start_services(&mut self, nodes: &[NodeId], options: &Options<'_>) -> Run {
         let grace = grace_of(options)?;
-        let mut all = if options.has("no-deps") { Vec::new() } else { self.dependencies(nodes)? };
+        let mut all =
+            if options.has("no-deps") { Vec::new() } else { self.machines().dependencies(nodes)? };
         all.extend(nodes);
 
         // A removed container is created from the current definition in any case.
         let mut created = all.clone();
-        created.retain(|&node| !options.has("no-recreate") || self.is_removed(node));
+        created.retain(|&node| !options.has("no-recreate") || self.machines().is_removed(node));
         self.use_changed_variables(&created, grace).await?;
         self.use_edited_image(&created, grace).await?;
         if options.has("force-recreate") {
             self.stop(nodes, grace).await?;
-            self.discard_containers(nodes, AnonymousVolumes::Kept)?;
+            self.disks().discard_containers(nodes, AnonymousVolumes::Kept)?;
         }
 
         if options.has("no-start") {
@@ -165,16 +181,5 @@ impl Shell {
             "The image `{}` {why}. Open the changed Compose file to check it, and write `:restart NODE as VERSION` for this step.",
             clipped(image, 1)
         ));
-    }
-
-    /// Returns the nodes of the services that these nodes depend on.
-    pub(in crate::tools) fn dependencies(&self, nodes: &[NodeId]) -> Result<Vec<NodeId>, String> {
-        let named = nodes.iter().flat_map(|&node| &self.rehearsal.world.spec(node).container.dependencies);
-        let services: OrdSet<&str> = named.map(String::as_str).collect();
-        let mut found = OrdSet::new();
-        for service in services {
-            found.extend(self.containers(Frontend::Compose, &[service.to_owned()])?);
-        }
-        Ok(found.into_iter().filter(|node| !nodes.contains(node)).collect())
     }
 }

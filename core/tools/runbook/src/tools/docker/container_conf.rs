@@ -7,7 +7,8 @@
 //! `sed -i` replaces a file with a new inode. If only that file is mounted, this fails inside the container.
 //! On the host it succeeds, but the running container keeps the old file.
 
-use crate::shell::Shell;
+use crate::shell::output;
+use crate::tools::parts::{Disks, FilePrograms, Paths};
 use crate::words::clipped;
 use crate::workspace::files::{FileContent, Process};
 use crate::workspace::location::{FileKey, HOME, Location, absolute};
@@ -26,39 +27,7 @@ fn is_own_path(mount: &ConfMount, path: &str) -> bool {
     mount.path.is_empty() || mount.path == path || mount.path.ends_with(&format!("/{path}"))
 }
 
-impl Shell {
-    /// Handles a program that replaces a file instead of writing into it. Returns its status if that fails.
-    pub(in crate::tools) fn replace_conf(
-        &mut self,
-        program: &str,
-        location: &Location,
-        status: i32,
-    ) -> Run<Option<i32>> {
-        let Some(node) = location.is_conf().then(|| self.node_of(location)).transpose()? else {
-            return Ok(None);
-        };
-        let Some(mount) = self.rehearsal.container(node).conf.clone() else { return Ok(None) };
-
-        if !location.is_in_container() {
-            let entry = self.rehearsal.world.node_entry(node).filter(|it| it.process.has_process());
-            self.files.old_inodes.extend(
-                entry.filter(|_| mount.storage == Storage::File).map(|it| Process { node, pid: it.pid }),
-            );
-            return Ok(None);
-        }
-
-        let why = match mount.storage {
-            _ if !is_own_path(&mount, &location.path) => return Ok(None),
-            _ if mount.is_read_only => READ_ONLY,
-            Storage::File => BUSY,
-            _ => return Ok(None),
-        };
-        let text = format!("{program}: cannot replace {}: {why}", clipped(&location.path, 1));
-        let advice =
-            "A container cannot replace a file that is read-only or mounted by itself. Edit it on the host.";
-        self.fail(text, advice, status).map(Some)
-    }
-
+impl Paths<'_> {
     /// Refuses a container's view of a mounted file that was replaced on the host. Docker mounts it again at a start.
     pub(in crate::tools) fn refuse_old_inode(&self, location: &Location, node: NodeId) -> Result<(), String> {
         let pid = self.rehearsal.world.node_entry(node).map(|entry| entry.pid);
@@ -74,9 +43,40 @@ impl Shell {
         }
     }
 
+    /// Returns the known text files at or below a path of the host, each with the rest of its path.
+    pub(in crate::tools) fn host_texts(&self, path: &str) -> Vec<(String, String)> {
+        let world = &self.rehearsal.world;
+        let confs = (0..).zip(&world.deployment().nodes).filter_map(|(node, spec)| {
+            let conf_mount = spec
+                .container
+                .conf
+                .as_ref()
+                .filter(|it| matches!(it.storage, Storage::File | Storage::Folder))?;
+            let conf = world.source_conf(node);
+            let mut lines: Vec<&str> = conf.lines().filter(|line| !line.starts_with('#')).collect();
+            // The simulated file ends with the container's arguments.
+            for name in spec.restored.iter().filter_map(Restored::directive) {
+                lines.remove(lines.iter().rposition(|line| line.split(' ').next() == Some(name))?);
+            }
+            Some((host_path(&spec.container.mounts, &conf_mount.path)?, lines.join("\n") + "\n"))
+        });
+
+        let written = self.files.created.iter().filter_map(|(FileKey { path, .. }, file)| match file {
+            FileContent::Text(text) => Some((absolute(path), text.clone())),
+            _ => None,
+        });
+
+        let below = confs.chain(written).filter_map(|(file_path, text)| {
+            Some((file_path.strip_prefix(&absolute(path))?.to_owned(), text))
+        });
+        below.filter(|it| it.0.is_empty() || it.0.starts_with('/')).collect()
+    }
+}
+
+impl Disks<'_> {
     /// Refuses a write that does not reach a container's server, and reports one that may not last.
     pub(in crate::tools) fn check_conf_write(&mut self, location: &Location, node: NodeId) -> Run<()> {
-        self.refuse_old_inode(location, node)?;
+        self.paths().refuse_old_inode(location, node)?;
         let name = self.rehearsal.name(node);
         let is_inside = location.is_in_container();
         let Some(mount) = self.rehearsal.container(node).conf.clone() else {
@@ -122,35 +122,6 @@ impl Shell {
         Err(format!("This edit does not reach {name}, which {why}. {MOUNT_IT}").into())
     }
 
-    /// Returns the known text files at or below a path of the host, each with the rest of its path.
-    pub(in crate::tools) fn host_texts(&self, path: &str) -> Vec<(String, String)> {
-        let world = &self.rehearsal.world;
-        let confs = (0..).zip(&world.deployment().nodes).filter_map(|(node, spec)| {
-            let conf_mount = spec
-                .container
-                .conf
-                .as_ref()
-                .filter(|it| matches!(it.storage, Storage::File | Storage::Folder))?;
-            let conf = world.source_conf(node);
-            let mut lines: Vec<&str> = conf.lines().filter(|line| !line.starts_with('#')).collect();
-            // The simulated file ends with the container's arguments.
-            for name in spec.restored.iter().filter_map(Restored::directive) {
-                lines.remove(lines.iter().rposition(|line| line.split(' ').next() == Some(name))?);
-            }
-            Some((host_path(&spec.container.mounts, &conf_mount.path)?, lines.join("\n") + "\n"))
-        });
-
-        let written = self.files.created.iter().filter_map(|(FileKey { path, .. }, file)| match file {
-            FileContent::Text(text) => Some((absolute(path), text.clone())),
-            _ => None,
-        });
-
-        let below = confs.chain(written).filter_map(|(file_path, text)| {
-            Some((file_path.strip_prefix(&absolute(path))?.to_owned(), text))
-        });
-        below.filter(|it| it.0.is_empty() || it.0.starts_with('/')).collect()
-    }
-
     /// Discards what containers have written to a configuration file in their own layer, as recreating them does.
     pub(in crate::tools) fn discard_conf_edits(&mut self, nodes: &[NodeId]) -> Run<()> {
         for &node in nodes {
@@ -172,5 +143,39 @@ impl Shell {
             self.rehearsal.act(Op::WriteConf { node: name, conf })?;
         }
         Ok(())
+    }
+}
+
+impl FilePrograms<'_> {
+    /// Handles a program that replaces a file instead of writing into it. Returns its status if that fails.
+    pub(in crate::tools) fn replace_conf(
+        &mut self,
+        program: &str,
+        location: &Location,
+        status: i32,
+    ) -> Run<Option<i32>> {
+        let Some(node) = location.is_conf().then(|| self.paths().node_of(location)).transpose()? else {
+            return Ok(None);
+        };
+        let Some(mount) = self.rehearsal.container(node).conf.clone() else { return Ok(None) };
+
+        if !location.is_in_container() {
+            let entry = self.rehearsal.world.node_entry(node).filter(|it| it.process.has_process());
+            self.files.old_inodes.extend(
+                entry.filter(|_| mount.storage == Storage::File).map(|it| Process { node, pid: it.pid }),
+            );
+            return Ok(None);
+        }
+
+        let why = match mount.storage {
+            _ if !is_own_path(&mount, &location.path) => return Ok(None),
+            _ if mount.is_read_only => READ_ONLY,
+            Storage::File => BUSY,
+            _ => return Ok(None),
+        };
+        let text = format!("{program}: cannot replace {}: {why}", clipped(&location.path, 1));
+        let advice =
+            "A container cannot replace a file that is read-only or mounted by itself. Edit it on the host.";
+        output::fail(self.state, self.rehearsal, text, advice, status).map(Some)
     }
 }

@@ -3,6 +3,7 @@
 //! This file decides which commands the check allows, and which of Docker's errors are findings. It refuses
 //! whatever it cannot follow, because ignoring that could give a wrong verdict.
 
+use super::helpers::idle_helper;
 use super::volumes::{AnonymousVolumes, UNKNOWN_MOUNTS};
 use crate::shell::output::Output;
 use crate::shell::{Scope, Shell};
@@ -57,7 +58,8 @@ impl Shell {
             "ps" => self.connections.has_listed_containers |= self.output_matters(),
             "logs" if options.only("", "n tail no-color").is_err() => {
                 // The names must still be known.
-                self.containers(line.frontend, &Options::of(&line.args, "n tail since until").rest)?;
+                self.machines()
+                    .containers(line.frontend, &Options::of(&line.args, "n tail since until").rest)?;
                 return self.print_unknown("docker logs");
             }
             "volume" if options.rest.first().is_some_and(|verb| is_in("ls inspect", verb)) => {
@@ -109,7 +111,7 @@ struct Docker<'a> {
 impl Docker<'_> {
     fn describe(&self, nodes: Vec<NodeId>) -> Run<Vec<Description>> {
         if self.line.frontend == Frontend::Compose && is_in(CHANGING_VERBS, &self.line.verb) {
-            self.shell.require_managed(&nodes)?;
+            self.shell.machines().require_managed(&nodes)?;
         }
         Ok(nodes.into_iter().filter_map(|node| self.shell.describe_container(node)).collect())
     }
@@ -122,7 +124,7 @@ impl Docker<'_> {
             && shell.rehearsal.knows_containers()
             && (line.options().has("f force") || shell.or_true_depth > 0)
             && shell.passes_option("--name", name)
-            && shell.is_new_container(name)
+            && shell.machines().is_new_container(name)
     }
 
     /// Returns the advice for an error, or `None` if it only says that there was nothing to do.
@@ -154,7 +156,7 @@ impl Docker<'_> {
 
 impl Containers for Docker<'_> {
     fn find(&self, name: &str) -> Run<Vec<Description>> {
-        if let Some(helper) = self.shell.idle_helper(name).filter(|_| self.line.verb == "rm") {
+        if let Some(helper) = idle_helper(&self.shell.rehearsal, name).filter(|_| self.line.verb == "rm") {
             return Ok(vec![Description { name: helper.clone(), ..Description::default() }]);
         }
         if self.is_created_later(name) {
@@ -162,15 +164,15 @@ impl Containers for Docker<'_> {
         }
         // The check does not guess which container of a scaled service `exec` means.
         let frontend = if self.line.verb == "exec" { Frontend::Docker } else { self.line.frontend };
-        self.describe(self.shell.containers(frontend, &[name.to_owned()])?)
+        self.describe(self.shell.machines().containers(frontend, &[name.to_owned()])?)
     }
 
     fn all(&self) -> Run<Vec<Description>> {
-        self.describe(self.shell.containers(self.line.frontend, &[])?)
+        self.describe(self.shell.machines().containers(self.line.frontend, &[])?)
     }
 
     fn status(&self, container: &Description) -> Status {
-        let process = container.node.and_then(|node| self.shell.process_state(node));
+        let process = container.node.and_then(|node| self.shell.machines().process_state(node));
         process.as_ref().map_or(container.status, Status::of)
     }
 
@@ -184,11 +186,11 @@ impl Containers for Docker<'_> {
         for helper in containers.iter().filter(|container| container.node.is_none()) {
             self.shell.rehearsal.containers.idle_helpers.remove(&helper.name);
         }
-        self.shell.discard_containers(&nodes_of(containers), AnonymousVolumes::Lost)
+        self.shell.disks().discard_containers(&nodes_of(containers), AnonymousVolumes::Lost)
     }
 
     fn remove_project(&mut self, containers: &[Description], with_volumes: bool) -> Run<()> {
-        if with_volumes { self.shell.remove_project_volumes(&nodes_of(containers)) } else { Ok(()) }
+        if with_volumes { self.shell.disks().remove_project_volumes(&nodes_of(containers)) } else { Ok(()) }
     }
 
     fn copy(&mut self, operands: &[String]) -> Run {
@@ -200,11 +202,16 @@ impl Containers for Docker<'_> {
     }
 
     fn volume_named(&self, name: &str) -> Run<String> {
-        self.shell.volume_named(name)
+        self.shell.machines().volume_named(name)
     }
 
     fn user_of_volume(&self, name: &str) -> Run<Option<String>> {
-        let user = self.shell.nodes_with_volume(name)?.into_iter().find(|&node| !self.shell.is_removed(node));
+        let user = self
+            .shell
+            .machines()
+            .nodes_with_volume(name)?
+            .into_iter()
+            .find(|&node| !self.shell.machines().is_removed(node));
         Ok(user.map(|node| self.shell.rehearsal.name(node)))
     }
 
@@ -214,17 +221,17 @@ impl Containers for Docker<'_> {
     }
 
     fn remove_volume(&mut self, name: &str) -> Run<bool> {
-        self.shell.remove_volume(name).map(|()| true)
+        self.shell.disks().remove_volume(name).map(|()| true)
     }
 
     fn mounts_of(&self, name: &str) -> Outcome<Vec<Mount>> {
-        let other = self.shell.rehearsal.container(self.shell.container(name)?.nodes[0]);
+        let other = self.shell.rehearsal.container(self.shell.machines().container(name)?.nodes[0]);
         other.data_dir.as_ref().and_then(|dir| host_path(&other.mounts, dir)).ok_or(UNKNOWN_MOUNTS)?;
         Ok(other.mounts.clone())
     }
 
     fn full_path(&self, path: &str) -> String {
-        self.shell.full_path(path)
+        self.shell.paths().full_path(path)
     }
 
     fn variable(&self, name: &str) -> Option<String> {
@@ -236,7 +243,7 @@ impl Containers for Docker<'_> {
     }
 
     fn prints_to_terminal(&mut self) -> Run<bool> {
-        self.shell.test_path("-t", "1")
+        Ok(self.shell.is_terminal(1))
     }
 
     fn print(&mut self, text: &str) -> Run {
@@ -281,7 +288,7 @@ impl Daemon for Docker<'_> {
 
     async fn exec(&mut self, _container: &Description, attachment: &Attachment, command: &[String]) -> Run {
         // The place has all nodes of the container.
-        let place = self.shell.container(&self.line.options().rest[0])?;
+        let place = self.shell.machines().container(&self.line.options().rest[0])?;
         let image = self.shell.rehearsal.container(place.nodes[0]).image.as_deref().map(Image::of);
         let folder = image.filter(|it| it.family() == Family::Official).map_or("", |it| it.folder());
         let mut scope = Scope::at(place);

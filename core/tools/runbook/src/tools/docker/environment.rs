@@ -6,6 +6,7 @@
 
 use super::volumes::AnonymousVolumes;
 use crate::shell::Shell;
+use crate::tools::parts::{Disks, Paths};
 use crate::words::{clipped, file_name};
 use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::location::Location;
@@ -38,7 +39,7 @@ fn directives(conf: &str) -> Vec<&str> {
     conf.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')).collect()
 }
 
-impl Shell {
+impl Paths<'_> {
     /// Returns the project's files with variables, and the text that each had before the first line. The
     /// project's real folder is unknown, so it is taken to be the working directory.
     fn env_files<'a>(&'a self, project: &'a OpenedProject) -> impl Iterator<Item = (Location, &'a String)> {
@@ -52,7 +53,9 @@ impl Shell {
         let project = originals.project.as_ref().filter(|_| is_on_host)?;
         self.env_files(project).find(|it| it.0.key() == location.key()).map(|it| it.1.clone())
     }
+}
 
+impl Disks<'_> {
     /// Reports that a folder which the script enters is taken for the project's, if it uses those files.
     pub(in crate::tools) fn assume_project_folder(&mut self, path: &str) {
         let originals = self.rehearsal.originals();
@@ -69,12 +72,15 @@ impl Shell {
             self.rehearsal.assume(Topic::Script, text, "");
         }
     }
+}
 
+impl Shell {
     /// Returns the name of a written file that Compose may take variables from, and that the check cannot follow.
     pub(in crate::tools) fn unknown_env_file(&self) -> Option<String> {
         let originals = self.rehearsal.originals();
+        let paths = self.paths();
         let known =
-            Vec::from_iter(originals.project.iter().flat_map(|it| self.env_files(it)).map(|it| it.0.key()));
+            Vec::from_iter(originals.project.iter().flat_map(|it| paths.env_files(it)).map(|it| it.0.key()));
         let is_env_file =
             |name: &&str| *name == ".env" || known.iter().any(|it| file_name(&it.path) == *name);
 
@@ -108,10 +114,10 @@ impl Shell {
     fn known_environment(&self, project: &OpenedProject) -> Environment {
         let mut environment = project.environment.clone();
         for (path, text) in environment.files.iter_mut() {
-            let location = self.location(path);
+            let location = self.paths().location(path);
             match self.files.created.get(&location.key()) {
                 Some(FileContent::Text(new)) => text.clone_from(new),
-                _ if self.entry(&location) == Some(Entry::Missing) => text.clear(),
+                _ if self.paths().entry(&location) == Some(Entry::Missing) => text.clear(),
                 _ => {}
             }
         }
@@ -147,14 +153,14 @@ impl Shell {
         for (node, old, new) in &changed {
             self.require_simulated_change(*node, old, new)?;
         }
-        self.files.upgrades.environments.extend(nodes.iter().map(|&node| (node, wanted.clone())));
+        self.upgrades.environments.extend(nodes.iter().map(|&node| (node, wanted.clone())));
         if changed.is_empty() {
             return Ok(());
         }
 
         let recreated = Vec::from_iter(changed.iter().map(|it| it.0));
         self.stop(&recreated, grace).await?;
-        self.discard_containers(&recreated, AnonymousVolumes::Kept)?;
+        self.disks().discard_containers(&recreated, AnonymousVolumes::Kept)?;
         changed.iter().try_for_each(|(node, old, new)| self.redefine(*node, old, new))
     }
 
@@ -165,8 +171,7 @@ impl Shell {
         nodes: &[NodeId],
         wanted: &Environment,
     ) -> Run<Vec<(NodeId, NodeSpec, NodeSpec)>> {
-        let applied =
-            |node: &NodeId| self.files.upgrades.environments.get(node).unwrap_or(&project.environment);
+        let applied = |node: &NodeId| self.upgrades.environments.get(node).unwrap_or(&project.environment);
         let mut changed = Vec::new();
         for group in nodes.chunk_by(|a, b| applied(a) == applied(b)).filter(|it| applied(&it[0]) != wanted) {
             let mut before = definitions(project, applied(&group[0]))?;
@@ -224,8 +229,8 @@ impl Shell {
             "The version of the new image is unknown. Write `:restart NODE as VERSION` for this step.",
         )?;
         self.check_image(old.container.image.as_deref().unwrap_or_default(), image, release);
-        self.files.upgrades.outdated.insert(node, ImageEdit { release, line });
-        self.files.upgrades.images.insert(node, image.clone());
+        self.upgrades.outdated.insert(node, ImageEdit { release, line });
+        self.upgrades.images.insert(node, image.clone());
         Ok(())
     }
 }

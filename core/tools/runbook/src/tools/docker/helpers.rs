@@ -4,7 +4,9 @@
 //! through the mounts to the host. An *idle* helper comes from `docker create`, and exists only for `docker cp`.
 
 use crate::programs::{is_program, reaches_servers};
+use crate::rehearsal::Rehearsal;
 use crate::shell::{NAMES_MAX, Scope, Shell};
+use crate::tools::parts::{Machines, Paths};
 use crate::words::file_name;
 use crate::workspace::location::{HELPER_ROOT, Location};
 use vitrine_core::sim::model::Mount;
@@ -36,26 +38,13 @@ fn is_simulated(command: &[String], mounts: &[Mount]) -> bool {
     }
 }
 
-impl Shell {
-    pub(super) async fn run_helper(&mut self, definition: &Definition, attachment: &Attachment) -> Run {
-        let command = definition.words();
-        let mounts = definition.mounts.clone();
-        self.check_volume_names(&mounts);
-        if !is_simulated(&command, &mounts) {
-            return Err("This `docker run` is not simulated. It can start a server with `-d --name NAME`, run `redis-cli -h HOST`, or work on mounted files.".into());
-        }
+/// Returns the name of the idle helper with this name or ID.
+pub(super) fn idle_helper<'a>(rehearsal: &'a Rehearsal, name: &str) -> Option<&'a String> {
+    let mut names = rehearsal.containers.idle_helpers.keys();
+    names.find(|own| *own == name || id_of(own) == name)
+}
 
-        let mut scope = Scope::new();
-        scope.place.clone_from(&self.scope.place);
-        self.files.upgrades.client_image = Some(definition.image.clone());
-        self.rehearsal.containers.helper = Some(mounts);
-        self.rehearsal.containers.helper_is_on_host_network = definition.network == "host";
-        let status = boxed(|| self.attach(scope, Frontend::Docker, attachment, &command)).await;
-        self.files.upgrades.client_image = None;
-        self.rehearsal.containers.helper = None;
-        status
-    }
-
+impl Machines<'_> {
     /// Refuses a helper's connection to its own localhost, which would lead to the host's servers here.
     pub(in crate::tools) fn refuse_helpers_localhost(&self, host: &str) -> Result<(), String> {
         let containers = &self.rehearsal.containers;
@@ -64,6 +53,39 @@ impl Shell {
             return Err("This `docker run` is not simulated, because no server runs on its container's localhost. Write `redis-cli -h HOST`.".into());
         }
         Ok(())
+    }
+}
+
+impl Paths<'_> {
+    /// Resolves an operand of `docker cp`, which may name an idle helper.
+    pub(in crate::tools) fn docker_location(&self, operand: &str) -> Result<Location, String> {
+        let Some((name, path)) = container_operand(operand) else { return Ok(self.location(operand)) };
+        let helpers = &self.rehearsal.containers.idle_helpers;
+        Ok(match idle_helper(self.rehearsal, name).and_then(|name| helpers.get(name)) {
+            Some(mounts) => Location { place: self.scope.place.clone(), path: path_on_host(mounts, &path) },
+            None => Location { place: Some(self.machines().container(name)?), path },
+        })
+    }
+}
+
+impl Shell {
+    pub(super) async fn run_helper(&mut self, definition: &Definition, attachment: &Attachment) -> Run {
+        let command = definition.words();
+        let mounts = definition.mounts.clone();
+        self.disks().check_volume_names(&mounts);
+        if !is_simulated(&command, &mounts) {
+            return Err("This `docker run` is not simulated. It can start a server with `-d --name NAME`, run `redis-cli -h HOST`, or work on mounted files.".into());
+        }
+
+        let mut scope = Scope::new();
+        scope.place.clone_from(&self.scope.place);
+        self.upgrades.client_image = Some(definition.image.clone());
+        self.rehearsal.containers.helper = Some(mounts);
+        self.rehearsal.containers.helper_is_on_host_network = definition.network == "host";
+        let status = boxed(|| self.attach(scope, Frontend::Docker, attachment, &command)).await;
+        self.upgrades.client_image = None;
+        self.rehearsal.containers.helper = None;
+        status
     }
 
     pub(super) fn create_idle_helper(&mut self, definition: &Definition) -> Outcome {
@@ -78,24 +100,8 @@ impl Shell {
             return Err(format!("A runbook can create at most {NAMES_MAX} containers. Remove some.").into());
         }
 
-        self.check_volume_names(&definition.mounts);
+        self.disks().check_volume_names(&definition.mounts);
         self.rehearsal.containers.idle_helpers.insert(name.clone(), definition.mounts.clone());
         Ok(self.print_id(&name)?)
-    }
-
-    /// Returns the name of the idle helper with this name or ID.
-    pub(super) fn idle_helper(&self, name: &str) -> Option<&String> {
-        let mut names = self.rehearsal.containers.idle_helpers.keys();
-        names.find(|own| *own == name || id_of(own) == name)
-    }
-
-    /// Resolves an operand of `docker cp`, which may name an idle helper.
-    pub(in crate::tools) fn docker_location(&self, operand: &str) -> Result<Location, String> {
-        let Some((name, path)) = container_operand(operand) else { return Ok(self.location(operand)) };
-        let helpers = &self.rehearsal.containers.idle_helpers;
-        Ok(match self.idle_helper(name).and_then(|name| helpers.get(name)) {
-            Some(mounts) => Location { place: self.scope.place.clone(), path: path_on_host(mounts, &path) },
-            None => Location { place: Some(self.container(name)?), path },
-        })
     }
 }

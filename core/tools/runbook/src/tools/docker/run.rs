@@ -53,7 +53,7 @@ impl Shell {
         let names = |node| [Some(self.rehearsal.name(node)), self.rehearsal.container(node).name.clone()];
         let host_names =
             self.rehearsal.containers_where(|_| true).into_iter().flat_map(names).flatten().collect();
-        let surroundings = Surroundings { texts_at: &|path| self.host_texts(path), host_names };
+        let surroundings = Surroundings { texts_at: &|path| self.paths().host_texts(path), host_names };
         Ok(definition.server(&surroundings).map_err(|why| why.to_string())?)
     }
 
@@ -61,11 +61,15 @@ impl Shell {
     /// returns `None`.
     fn create_server(&mut self, definition: &Definition, release: Release) -> Outcome<Option<NodeId>> {
         let name = &definition.name;
-        let old_node = if self.is_new_container(name) { None } else { Some(self.container(name)?.nodes[0]) };
+        let old_node = if self.machines().is_new_container(name) {
+            None
+        } else {
+            Some(self.machines().container(name)?.nodes[0])
+        };
         let old_container = old_node.map(|node| self.rehearsal.container(node).clone()).unwrap_or_default();
         if old_node.is_some() && old_container.data_dir.is_none() {
             return Err(UNKNOWN_MOUNTS.into());
-        } else if old_node.is_some_and(|node| !self.is_removed(node)) {
+        } else if old_node.is_some_and(|node| !self.machines().is_removed(node)) {
             return Err(DockerError::NameInUse(name.clone()).into());
         }
 
@@ -91,11 +95,14 @@ impl Shell {
         if let Some(&port) = taken.find(|port| new.published.contains(port)) {
             return Err(DockerError::PortAllocated(port).into());
         }
-        let folder =
-            new.data_dir.as_ref().and_then(|dir| host_path(&new.mounts, dir)).map(|it| self.location(&it));
-        let folder_owner = folder.as_ref().map(|it| self.owner_of(it)).transpose()?.flatten();
+        let folder = new
+            .data_dir
+            .as_ref()
+            .and_then(|dir| host_path(&new.mounts, dir))
+            .map(|it| self.paths().location(&it));
+        let folder_owner = folder.as_ref().map(|it| self.paths().owner_of(it)).transpose()?.flatten();
         if port_users.into_iter().chain(folder_owner).any(|node| Some(node) != old_node)
-            || self.mounts_data_file(old_node.unwrap_or(0), new)
+            || self.paths().mounts_data_file(old_node.unwrap_or(0), new)
         {
             return Err("A container that takes over another one's port or data, or mounts a single data file, is not simulated. Keep the old name, and mount the folder.".into());
         }
@@ -107,8 +114,8 @@ impl Shell {
                 .data_dir
                 .as_ref()
                 .and_then(|dir| host_path(&old_container.mounts, dir))
-                .map(|it| self.location(&it));
-            self.switch_data_folder(node, from, folder)?;
+                .map(|it| self.paths().location(&it));
+            self.disks().switch_data_folder(node, from, folder)?;
         }
 
         self.check_network(node, definition, &old_container, new);
@@ -159,7 +166,7 @@ impl Shell {
             let conf = Some(stored::with_machine(&conf, &spec.machine));
             let node = Box::new(NewNode { name: name.into(), conf, unstarted: true, ..NewNode::default() });
             self.rehearsal.act(Op::AddNode { node, version: Some(spec.version.unwrap_or_default()) })?;
-            let node = self.container(name)?.nodes[0];
+            let node = self.machines().container(name)?.nodes[0];
             self.rehearsal.containers.scratch.extend(is_scratch.then_some(node));
             self.rehearsal.assume(
                 Topic::Script,

@@ -4,7 +4,7 @@
 //! Data in a named volume or a host folder survives its container, and data in the container's writable layer
 //! does not. Compose prefixes volume names with the project's name, which scripts often overlook.
 
-use crate::shell::Shell;
+use crate::tools::parts::{Disks, Machines, Paths};
 use crate::words::clipped;
 use crate::workspace::location::{FileKey, is_data_name};
 use vitrine_core::sim::model::{Container, Mount, MountSource};
@@ -26,35 +26,7 @@ pub enum AnonymousVolumes {
     Lost,
 }
 
-impl Shell {
-    /// Returns whether a dump or an AOF is mounted apart from the rest of the data folder.
-    pub(in crate::tools) fn mounts_data_file(&self, node: NodeId, container: &Container) -> bool {
-        let folder = format!("{}/", container.data_dir.as_deref().unwrap_or_default());
-        let mut names = container.mounts.iter().filter_map(|it| it.target.strip_prefix(&folder));
-        names.any(|name| is_data_name(name, &self.config_of(node)))
-    }
-
-    /// Reports a mount whose name lacks the project's prefix. Docker creates an empty volume for it.
-    pub(in crate::tools) fn check_volume_names(&mut self, mounts: &[Mount]) {
-        for mount in mounts {
-            let MountSource::Volume(name) = &mount.source else { continue };
-            let meant = self.rehearsal.world.deployment().nodes.iter().find_map(|node| {
-                let full = format!("{}_{name}", node.container.project.as_ref()?);
-                (data_mount(&node.container)?.source == MountSource::Volume(full.clone())).then_some(full)
-            });
-            if let Some(full) = meant {
-                let text =
-                    format!("`{name}` is a new, empty volume. Compose has named the server's `{full}`.");
-                self.rehearsal.add_finding(
-                    Level::Error,
-                    Topic::Script,
-                    text,
-                    "Use the name in `docker volume ls`.",
-                );
-            }
-        }
-    }
-
+impl Machines<'_> {
     /// Translates a volume name in the runbook to the setup's name for it. If the project's name is unknown,
     /// the setup's name lacks Compose's prefix, so the user is asked for the real one.
     pub(in crate::tools) fn volume_named(&self, name: &str) -> Run<String> {
@@ -76,6 +48,47 @@ impl Shell {
         Ok(name.to_owned())
     }
 
+    /// Returns the nodes whose containers mount a volume, or did until they were removed.
+    pub(super) fn nodes_with_volume(&self, name: &str) -> Run<Vec<NodeId>> {
+        if !self.rehearsal.knows_containers() {
+            return Err(UNKNOWN_MOUNTS.into());
+        }
+        let source = MountSource::Volume(self.volume_named(name)?);
+        Ok(self.rehearsal.containers_where(|it| it.mounts.iter().any(|it| it.source == source)))
+    }
+}
+
+impl Paths<'_> {
+    /// Returns whether a dump or an AOF is mounted apart from the rest of the data folder.
+    pub(in crate::tools) fn mounts_data_file(&self, node: NodeId, container: &Container) -> bool {
+        let folder = format!("{}/", container.data_dir.as_deref().unwrap_or_default());
+        let mut names = container.mounts.iter().filter_map(|it| it.target.strip_prefix(&folder));
+        names.any(|name| is_data_name(name, &self.config_of(node)))
+    }
+}
+
+impl Disks<'_> {
+    /// Reports a mount whose name lacks the project's prefix. Docker creates an empty volume for it.
+    pub(in crate::tools) fn check_volume_names(&mut self, mounts: &[Mount]) {
+        for mount in mounts {
+            let MountSource::Volume(name) = &mount.source else { continue };
+            let meant = self.rehearsal.world.deployment().nodes.iter().find_map(|node| {
+                let full = format!("{}_{name}", node.container.project.as_ref()?);
+                (data_mount(&node.container)?.source == MountSource::Volume(full.clone())).then_some(full)
+            });
+            if let Some(full) = meant {
+                let text =
+                    format!("`{name}` is a new, empty volume. Compose has named the server's `{full}`.");
+                self.rehearsal.add_finding(
+                    Level::Error,
+                    Topic::Script,
+                    text,
+                    "Use the name in `docker volume ls`.",
+                );
+            }
+        }
+    }
+
     /// Discards the writable layers of stopped containers. Only `compose up` keeps their anonymous volumes
     /// (<https://docs.docker.com/reference/cli/docker/compose/up/>).
     pub(in crate::tools) fn discard_containers(
@@ -94,7 +107,7 @@ impl Shell {
                     "",
                 );
                 continue;
-            } else if container.data_dir.is_none() || self.mounts_data_file(node, &container) {
+            } else if container.data_dir.is_none() || self.paths().mounts_data_file(node, &container) {
                 return Err(UNKNOWN_MOUNTS.into());
             } else if !data_mount(&container).is_some_and(survives) {
                 self.remove_data(node)?;
@@ -125,25 +138,16 @@ impl Shell {
         Ok(())
     }
 
-    /// Returns the nodes whose containers mount a volume, or did until they were removed.
-    pub(super) fn nodes_with_volume(&self, name: &str) -> Run<Vec<NodeId>> {
-        if !self.rehearsal.knows_containers() {
-            return Err(UNKNOWN_MOUNTS.into());
-        }
-        let source = MountSource::Volume(self.volume_named(name)?);
-        Ok(self.rehearsal.containers_where(|it| it.mounts.iter().any(|it| it.source == source)))
-    }
-
     /// Removes a volume. If it has a server's data, that server loses its files.
     pub(super) fn remove_volume(&mut self, name: &str) -> Run<()> {
-        let nodes = self.nodes_with_volume(name)?;
-        let source = MountSource::Volume(self.volume_named(name)?);
+        let nodes = self.machines().nodes_with_volume(name)?;
+        let source = MountSource::Volume(self.machines().volume_named(name)?);
         for &node in &nodes {
             if data_mount(self.rehearsal.container(node)).is_some_and(|it| it.source == source) {
                 self.remove_data(node)?;
             }
         }
-        self.remove_created(&self.location(&volume_path(name)))?;
+        self.remove_created(&self.paths().location(&volume_path(name)))?;
 
         if nodes.is_empty() {
             self.rehearsal.note_unknown(name);

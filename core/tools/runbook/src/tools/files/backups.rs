@@ -6,6 +6,8 @@
 //! data is then changed (it *diverges*), so that a restore has a visible effect.
 
 use crate::shell::Shell;
+use crate::shell::output;
+use crate::tools::parts::{Disks, FilePrograms, Paths};
 use crate::words::{clipped, file_name, names};
 use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::location::Location;
@@ -22,75 +24,43 @@ pub(in crate::tools) fn is_dump(path: &str) -> bool {
     file_name(path).contains(".rdb") && !path.contains(['*', '?'])
 }
 
-impl Shell {
-    /// Saves a dump for each backup that the user has assigned to a node. This must precede the first line, which may stop the node.
-    pub async fn make_backups(&mut self) -> Run<()> {
+impl Paths<'_> {
+    /// Returns what `stat -c %s FILE` prints for a copy.
+    pub(in crate::tools) fn size_of_copy(&self, args: &[String]) -> Option<String> {
+        let options = Options::of(args, "c format");
+        let ([path], Some("%s")) = (&options.rest[..], options.value("c format")) else { return None };
+        let content = self.files.created.get(&self.location(path).key())?;
+        matches!(content, FileContent::Copy { .. }).then(|| format!("{}\n", self.len_of(content)))
+    }
+
+    /// Returns the paths of the backups that the user has assigned to each node.
+    pub fn backups_by_node(&self) -> OrdMap<NodeId, Vec<String>> {
         let mut paths_by_node = OrdMap::<NodeId, Vec<String>>::new();
         for (path, name) in self.rehearsal.stand_ins.given.iter().filter(|it| is_dump(it.0)) {
             if let Some((node, _)) = self.rehearsal.world.present_nodes().find(|entry| entry.name == *name) {
                 paths_by_node.entry(node).or_default().push(path.clone());
             }
         }
-
-        for &node in paths_by_node.keys() {
-            self.write_marker(self.rehearsal.master_of(node)).await?;
-        }
-        for (&node, paths) in &paths_by_node {
-            self.save_dump(node).await?;
-            let stashed_path = self.stash_copy(node, &self.config_of(node).dbfilename)?;
-            let name = self.rehearsal.name(node);
-            for path in paths {
-                self.rehearsal.assumptions.push(format!(
-                    "`{path}` is a dump of {name} from just before the first line. An older backup lacks more writes."
-                ));
-                let file = self.data_file(node, &stashed_path, path);
-                self.rehearsal.journal.supplied.extend(file);
-                self.files
-                    .backups
-                    .insert(self.full_path(path), FileContent::Copy { node, path: stashed_path.clone() });
-            }
-        }
-
-        // The node's own dump must differ too, or a mere restart could look like a restore.
-        for &node in paths_by_node.keys() {
-            self.diverge(node).await?;
-            self.save_dump(node).await?;
-        }
-        Ok(())
+        paths_by_node
     }
+}
 
-    async fn save_dump(&mut self, node: NodeId) -> Run<()> {
-        // At a declared size, SAVE would cause an outage that is not the runbook's.
-        let work_us = self.rehearsal.work_us();
-        let command = if work_us > 0 { "BGSAVE" } else { "SAVE" };
-        let is_idle = |world: &World| world.node_at(node).is_none_or(|it| !it.snapshot_running());
-
-        self.rehearsal.wait_until(work_us, is_idle).await?;
-        if let Some(why) = self.send_own(node, &[command.to_owned()]).await? {
-            let name = self.rehearsal.name(node);
-            return Err(format!(
-                "{name} cannot save a dump for your backup: {}. Enter another node.",
-                clipped(&why, 1)
-            )
-            .into());
-        }
-        self.rehearsal.wait_until(work_us, is_idle).await.map(drop)
-    }
-
+impl Disks<'_> {
     /// If a path names a dump that neither the script nor a server has written, places the user's backup
     /// there. Fails with a request for one if there is none.
     pub(in crate::tools) fn find_backup(&mut self, location: &Location) -> Run<()> {
         let name = file_name(&location.path);
         let is_server_dump = || {
             let nodes = self.rehearsal.world.present_nodes();
-            name == "dump.rdb" || nodes.iter().any(|(node, _)| self.config_of(*node).dbfilename == name)
+            name == "dump.rdb"
+                || nodes.iter().any(|(node, _)| self.paths().config_of(*node).dbfilename == name)
         };
-        let is_data = match self.data_at(location) {
+        let is_data = match self.paths().data_at(location) {
             Ok(None) => false,
-            Ok(Some(data)) => is_server_dump() || !self.files_of(&data).is_empty(),
+            Ok(Some(data)) => is_server_dump() || !self.paths().files_of(&data).is_empty(),
             Err(_) => is_server_dump(),
         };
-        if !is_dump(name) || self.entry(location).is_some() || is_data {
+        if !is_dump(name) || self.paths().entry(location).is_some() || is_data {
             return Ok(());
         }
 
@@ -112,7 +82,7 @@ impl Shell {
                 "The backup `{}` is not available. If you mean a server's own dump, the path is wrong: the data folder is {}. \
                  Enter a node whose dump to use instead (`{}`), or copy it from a node above.",
                 clipped(&location.path, 1),
-                self.describe_data_folders(location),
+                self.paths().describe_data_folders(location),
                 self.rehearsal.advise_option(&clipped(&location.path, 1), "NODE")
             ))
         })?;
@@ -124,6 +94,25 @@ impl Shell {
         Ok(())
     }
 
+    /// Makes the dump that a node has now the content of the backups at these paths.
+    pub fn supply_backups(&mut self, node: NodeId, paths: &[String]) -> Run<()> {
+        let stashed_path = self.stash_copy(node, &self.paths().config_of(node).dbfilename)?;
+        let name = self.rehearsal.name(node);
+        for path in paths {
+            self.rehearsal.assumptions.push(format!(
+                    "`{path}` is a dump of {name} from just before the first line. An older backup lacks more writes."
+                ));
+            let file = self.paths().data_file(node, &stashed_path, path);
+            self.rehearsal.journal.supplied.extend(file);
+            self.files
+                .backups
+                .insert(self.paths().full_path(path), FileContent::Copy { node, path: stashed_path.clone() });
+        }
+        Ok(())
+    }
+}
+
+impl FilePrograms<'_> {
     /// Runs `gzip`, `gunzip` or `zcat` on a copy of a file.
     pub(in crate::tools) fn gzip(&mut self, name: &str, args: &[String]) -> Run {
         let options = Options::of(args, "");
@@ -135,8 +124,8 @@ impl Shell {
         let unsupported =
             || format!("`{name}` works only on a copy here. Copy the file to a backup folder first.");
         for path in &options.rest {
-            let from = self.location(path);
-            self.find_backup(&from)?;
+            let from = self.paths().location(path);
+            self.disks().find_backup(&from)?;
             let (path, file) =
                 match (self.files.created.get(&from.key()).cloned(), from.path.strip_suffix(".gz")) {
                     (Some(FileContent::Gzipped(file)), Some(path)) if unpacks => (path.to_owned(), *file),
@@ -146,30 +135,24 @@ impl Shell {
                     _ => return Err(unsupported().into()),
                 };
             let to = Location { path, ..from.clone() };
-            if to.path.ends_with("dump.rdb") && self.data_at(&to) != Ok(None) {
+            if to.path.ends_with("dump.rdb") && self.paths().data_at(&to) != Ok(None) {
                 return Err(unsupported().into());
             }
-            self.store(&to, file)?;
+            self.disks().store(&to, file)?;
             if !options.has("k") {
-                self.remove_created(&from)?;
+                self.disks().remove_created(&from)?;
             }
         }
         Ok(0)
-    }
-
-    /// Returns what `stat -c %s FILE` prints for a copy.
-    pub(in crate::tools) fn size_of_copy(&self, args: &[String]) -> Option<String> {
-        let options = Options::of(args, "c format");
-        let ([path], Some("%s")) = (&options.rest[..], options.value("c format")) else { return None };
-        let content = self.files.created.get(&self.location(path).key())?;
-        matches!(content, FileContent::Copy { .. }).then(|| format!("{}\n", self.len_of(content)))
     }
 
     /// Runs `find`, which may only list files or prune backups that are older than the runbook.
     pub(in crate::tools) fn find_files(&mut self, args: &[String]) -> Run {
         let is_action =
             |arg: &String| ["-delete", "-exec", "-ok", "-fpr", "-fls"].iter().any(|it| arg.starts_with(it));
-        let Some(at) = args.iter().position(is_action) else { return self.run_read_only("find") };
+        let Some(at) = args.iter().position(is_action) else {
+            return output::run_read_only(self.state, self.rehearsal, "find");
+        };
         let tests = &args[..at];
         let action = args[at..].join(" ");
         let folders: Vec<&String> = tests.iter().take_while(|arg| !arg.starts_with('-')).collect();
@@ -177,13 +160,33 @@ impl Shell {
             && !tests.iter().any(|arg| ["-o", "-or", "!", "-not", ","].contains(&arg.as_str()));
         let removes = action == "-delete" || (action.starts_with("-exec rm ") && !action.contains('/'));
         let has_backups = |path: &&String| {
-            let at = self.location(path);
-            at.is_backup() && self.entry(&at) != Some(Entry::Missing)
+            let at = self.paths().location(path);
+            at.is_backup() && self.paths().entry(&at) != Some(Entry::Missing)
         };
         if !(is_old && removes) || folders.is_empty() || !folders.iter().all(has_backups) {
             return Err("This `find` may remove new or vital files. It is simulated if it only prunes a backup or log folder, with `-mtime +DAYS`. For other files, write `rm`.".into());
         }
         self.rehearsal.record_output("This removes no server file, and none that this run has written.", 1);
         Ok(0)
+    }
+}
+
+impl Shell {
+    pub async fn save_dump(&mut self, node: NodeId) -> Run<()> {
+        // At a declared size, SAVE would cause an outage that is not the runbook's.
+        let work_us = self.rehearsal.work_us();
+        let command = if work_us > 0 { "BGSAVE" } else { "SAVE" };
+        let is_idle = |world: &World| world.node_at(node).is_none_or(|it| !it.snapshot_running());
+
+        self.rehearsal.wait_until(work_us, is_idle).await?;
+        if let Some(why) = self.send_own(node, &[command.to_owned()]).await? {
+            let name = self.rehearsal.name(node);
+            return Err(format!(
+                "{name} cannot save a dump for your backup: {}. Enter another node.",
+                clipped(&why, 1)
+            )
+            .into());
+        }
+        self.rehearsal.wait_until(work_us, is_idle).await.map(drop)
     }
 }

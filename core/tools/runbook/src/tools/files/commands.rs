@@ -52,8 +52,10 @@ pub fn ls(shell: &mut Shell, args: &[String]) -> Run {
 pub fn du(shell: &mut Shell, args: &[String]) -> Option<Run> {
     let options = Options::of(args, "");
     let [path] = &options.rest[..] else { return None };
-    let is_copy =
-        matches!(shell.files.created.get(&shell.location(path).key()), Some(FileContent::Copy { .. }));
+    let is_copy = matches!(
+        shell.files.created.get(&shell.paths().location(path).key()),
+        Some(FileContent::Copy { .. })
+    );
     (is_copy && options.only("du", "h k s").is_ok()).then(|| run(shell, "du", Purpose::Prepare, args))
 }
 
@@ -76,8 +78,8 @@ pub fn copy(shell: &mut Shell, program: &str, args: &[String]) -> Run {
     let operands =
         Vec::from_iter(options.rest.iter().map(|it| if is_local { it.clone() } else { with_folder(it) }));
     for operand in &operands {
-        let place = shell.remote_location(program, operand)?.place;
-        if place.is_some_and(|place| place.is_container && shell.is_removed(place.nodes[0])) {
+        let place = shell.paths().remote_location(program, operand)?.place;
+        if place.is_some_and(|place| place.is_container && shell.machines().is_removed(place.nodes[0])) {
             return shell.fail(
                 "No such container".into(),
                 "It was removed. Only stop it before the copy.",

@@ -17,6 +17,7 @@ use crate::dataset::load::DataFile;
 use crate::journal::{FileRead, Miss, Placement, Storage, StoredCopy};
 use crate::shell::Shell;
 use crate::shell::output::Output;
+use crate::tools::parts::{Disks, FilePrograms, Paths};
 use crate::words::{clipped, file_name};
 use crate::workspace::files::FileContent;
 use crate::workspace::hosts::node_at;
@@ -27,7 +28,7 @@ use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId};
 use vitrine_shell::matches_glob;
 
-impl Shell {
+impl Paths<'_> {
     /// Reads the file `on_disk` from a node's disk. `path` is the name by which the runbook knows it.
     pub(in crate::tools) fn data_file(&self, node: NodeId, on_disk: &str, path: &str) -> Option<DataFile> {
         let bytes = self.rehearsal.world.read_file(&self.rehearsal.name(node), on_disk)?;
@@ -41,80 +42,6 @@ impl Shell {
             FileContent::Gzipped(inner) => self.data_file_behind(inner, path.trim_end_matches(".gz")),
             FileContent::Text(_) => None,
         }
-    }
-
-    /// Records that the current line reads a file in a node's data folder.
-    pub(in crate::tools) fn record_read(&mut self, node: NodeId, path: &str) {
-        let server = self.rehearsal.world.node_at(node);
-        let config = server.map_or_else(|| self.config_of(node), |it| it.config().clone());
-        let task = match path.split_once('/') {
-            _ if self.rehearsal.line == 0 => return,
-            None if path == config.dbfilename => SizeTask::Save,
-            Some((folder, _)) if folder == config.appenddirname => SizeTask::Rewrite,
-            _ => return,
-        };
-
-        let info = self.rehearsal.world.peek(&self.rehearsal.name(node), &[vec!["INFO", "persistence"]]);
-        let read = FileRead {
-            node,
-            line: self.rehearsal.line,
-            task,
-            follows_save: self.rehearsal.journal.saved.contains(&node),
-            has_save_failed: info
-                .iter()
-                .flatten()
-                .any(|it| it.to_string().contains("rdb_last_bgsave_status:err")),
-            follows_poll: self.rehearsal.is_polled(node, task),
-            unfinished_line: self.rehearsal.unfinished_line(node, task),
-        };
-        if read.unfinished_line.is_some() {
-            self.rehearsal.follow_short_sleep(Level::Warning);
-        } else if task == SizeTask::Save
-            && self.rehearsal.has_saved_as_replica(node)
-            && let Some(file) = self.data_file(node, path, path)
-        {
-            self.rehearsal.record_dump(node, &file.bytes);
-        }
-        self.rehearsal.journal.reads.push(read);
-    }
-
-    /// Records that a file of `source` is now at `path` in a node's data folder.
-    pub(in crate::tools) fn record_placement(&mut self, node: NodeId, source: u32, path: &str) {
-        let Some(file) = self.data_file(node, path, path) else { return };
-        let config = self.config_of(node);
-        let is_loaded_at_start =
-            [&config.dbfilename, &config.appendfilename].iter().any(|name| *name == path)
-                || path.starts_with(&format!("{}/", config.appenddirname));
-        let is_supplied_backup = self.rehearsal.journal.supplied.iter().any(|it| it.bytes == file.bytes);
-        if !is_loaded_at_start && !is_supplied_backup && (source == node || !file.is_rdb()) {
-            // A copy such as `dump.rdb.bak` restores nothing, but may be meant as a backup.
-            return self.rehearsal.journal.copies.push(StoredCopy { file, storage: Storage::DataFolder });
-        }
-
-        self.rehearsal.record_transfer(source, node);
-        let earlier = self.rehearsal.journal.placements.remove(&node).filter(|it| it.loaded_us.is_none());
-        let mut files = earlier.map(|it| it.files).unwrap_or_default();
-        files.retain(|it| it.path != path);
-        files.push(DataFile { node: source, ..file });
-        let placement = Placement {
-            line: self.rehearsal.line,
-            at_us: self.rehearsal.now_us(),
-            files,
-            ..Placement::default()
-        };
-        self.rehearsal.journal.placements.insert(node, placement);
-    }
-
-    /// Records that a node is about to load the files that it has received, or why it will not.
-    pub(in crate::tools) fn record_start(&mut self, node: NodeId) {
-        let Some(mut placement) = self.rehearsal.journal.placements.remove(&node) else { return };
-        if placement.loaded_us.is_none() {
-            placement.obstacle = self.obstacle(node, &placement);
-            // After `:restart`, the old process still has to exit.
-            placement.loaded_us =
-                self.rehearsal.world.node_at(node).is_none().then(|| self.rehearsal.now_us());
-        }
-        self.rehearsal.journal.placements.insert(node, placement);
     }
 
     /// Returns why a node that starts now would not load the files that it has received.
@@ -155,12 +82,103 @@ impl Shell {
         ))
     }
 
+    /// Classifies where a file is stored. One in a data folder or in a container would be lost along with it.
+    pub(in crate::tools) fn storage_at(&self, location: &Location) -> Storage {
+        let is_mounted =
+            |node: &NodeId| host_path(&self.rehearsal.container(*node).mounts, &location.path).is_some();
+        let is_inside =
+            location.place.as_ref().is_some_and(|it| it.is_container && !it.nodes.iter().any(is_mounted));
+        if self.is_below_data_folder(location) {
+            Storage::DataFolder
+        } else if is_inside || location.path.starts_with(HELPER_ROOT) {
+            Storage::Container
+        } else {
+            Storage::Outside
+        }
+    }
+}
+
+impl Disks<'_> {
+    /// Records that the current line reads a file in a node's data folder.
+    pub(in crate::tools) fn record_read(&mut self, node: NodeId, path: &str) {
+        let server = self.rehearsal.world.node_at(node);
+        let config = server.map_or_else(|| self.paths().config_of(node), |it| it.config().clone());
+        let task = match path.split_once('/') {
+            _ if self.rehearsal.line == 0 => return,
+            None if path == config.dbfilename => SizeTask::Save,
+            Some((folder, _)) if folder == config.appenddirname => SizeTask::Rewrite,
+            _ => return,
+        };
+
+        let info = self.rehearsal.world.peek(&self.rehearsal.name(node), &[vec!["INFO", "persistence"]]);
+        let read = FileRead {
+            node,
+            line: self.rehearsal.line,
+            task,
+            follows_save: self.rehearsal.journal.saved.contains(&node),
+            has_save_failed: info
+                .iter()
+                .flatten()
+                .any(|it| it.to_string().contains("rdb_last_bgsave_status:err")),
+            follows_poll: self.rehearsal.is_polled(node, task),
+            unfinished_line: self.rehearsal.unfinished_line(node, task),
+        };
+        if read.unfinished_line.is_some() {
+            self.rehearsal.follow_short_sleep(Level::Warning);
+        } else if task == SizeTask::Save
+            && self.rehearsal.has_saved_as_replica(node)
+            && let Some(file) = self.paths().data_file(node, path, path)
+        {
+            self.rehearsal.record_dump(node, &file.bytes);
+        }
+        self.rehearsal.journal.reads.push(read);
+    }
+
+    /// Records that a file of `source` is now at `path` in a node's data folder.
+    pub(in crate::tools) fn record_placement(&mut self, node: NodeId, source: u32, path: &str) {
+        let Some(file) = self.paths().data_file(node, path, path) else { return };
+        let config = self.paths().config_of(node);
+        let is_loaded_at_start =
+            [&config.dbfilename, &config.appendfilename].iter().any(|name| *name == path)
+                || path.starts_with(&format!("{}/", config.appenddirname));
+        let is_supplied_backup = self.rehearsal.journal.supplied.iter().any(|it| it.bytes == file.bytes);
+        if !is_loaded_at_start && !is_supplied_backup && (source == node || !file.is_rdb()) {
+            // A copy such as `dump.rdb.bak` restores nothing, but may be meant as a backup.
+            return self.rehearsal.journal.copies.push(StoredCopy { file, storage: Storage::DataFolder });
+        }
+
+        self.rehearsal.record_transfer(source, node);
+        let earlier = self.rehearsal.journal.placements.remove(&node).filter(|it| it.loaded_us.is_none());
+        let mut files = earlier.map(|it| it.files).unwrap_or_default();
+        files.retain(|it| it.path != path);
+        files.push(DataFile { node: source, ..file });
+        let placement = Placement {
+            line: self.rehearsal.line,
+            at_us: self.rehearsal.now_us(),
+            files,
+            ..Placement::default()
+        };
+        self.rehearsal.journal.placements.insert(node, placement);
+    }
+
+    /// Records that a node is about to load the files that it has received, or why it will not.
+    pub(in crate::tools) fn record_start(&mut self, node: NodeId) {
+        let Some(mut placement) = self.rehearsal.journal.placements.remove(&node) else { return };
+        if placement.loaded_us.is_none() {
+            placement.obstacle = self.paths().obstacle(node, &placement);
+            // After `:restart`, the old process still has to exit.
+            placement.loaded_us =
+                self.rehearsal.world.node_at(node).is_none().then(|| self.rehearsal.now_us());
+        }
+        self.rehearsal.journal.placements.insert(node, placement);
+    }
+
     /// Records a copy of a backup outside the data folders, which would explain a failed restore.
     pub(in crate::tools) fn record_stray(&mut self, location: &Location) {
         let text = format!(
             "No server reads `{}`, so nothing was restored. The data folder is {}.",
             clipped(&location.path, 1),
-            self.describe_data_folders(location)
+            self.paths().describe_data_folders(location)
         );
         let advice =
             format!("Copy the dump there. If this path is a link to it, pass `--var {DATA_DIR}=PATH`.");
@@ -180,21 +198,52 @@ impl Shell {
         }
     }
 
-    /// Classifies where a file is stored. One in a data folder or in a container would be lost along with it.
-    pub(in crate::tools) fn storage_at(&self, location: &Location) -> Storage {
-        let is_mounted =
-            |node: &NodeId| host_path(&self.rehearsal.container(*node).mounts, &location.path).is_some();
-        let is_inside =
-            location.place.as_ref().is_some_and(|it| it.is_container && !it.nodes.iter().any(is_mounted));
-        if self.is_below_data_folder(location) {
-            Storage::DataFolder
-        } else if is_inside || location.path.starts_with(HELPER_ROOT) {
-            Storage::Container
-        } else {
-            Storage::Outside
+    /// Reads the data files and the copies at or below a path.
+    fn exported_files(&mut self, path: &str) -> Vec<DataFile> {
+        let location = self.paths().location(path);
+        let FileKey { machine, path: pattern } = location.key();
+        let is_meant = |own: &str| matches_glob(&pattern, own) || own.starts_with(&format!("{pattern}/"));
+        let copies =
+            self.files.created.iter().filter(|(key, _)| key.machine == machine && is_meant(&key.path));
+        let mut files = Vec::from_iter(
+            copies.filter_map(|(key, content)| self.paths().data_file_behind(content, &key.path)),
+        );
+
+        let may_be_path = path.contains(['/', '.']) || !self.scope.folder.is_empty();
+        if may_be_path && let Ok(Some(data)) = self.paths().data_at(&location) {
+            let DataPath { node, pattern, .. } = &data;
+            let names = self.paths().files_of(&data);
+            // A dump that does not exist yet still shows what the script is for.
+            if names.is_empty() {
+                self.record_read(*node, pattern);
+            }
+            for name in names {
+                self.record_read(*node, &name);
+                files.extend(self.paths().data_file(*node, &name, &name));
+            }
         }
+        files
     }
 
+    /// Records the copies that are left after the last line.
+    pub fn record_remaining_copies(&mut self) {
+        let archives = std::mem::take(&mut self.files.archives).into_values();
+        let uploads = std::mem::take(&mut self.files.uploads).into_values();
+        self.rehearsal.journal.copies.extend(archives.chain(uploads).flatten());
+
+        for (key, content) in
+            self.files.created.iter().filter(|(FileKey { path, .. }, _)| !path.starts_with("/dev/null"))
+        {
+            let storage = self.files.storages.get(key).copied().unwrap_or(Storage::Outside);
+            match self.paths().data_file_behind(content, &key.path) {
+                Some(file) => self.rehearsal.journal.copies.push(StoredCopy { file, storage }),
+                None => self.rehearsal.journal.has_false_dump |= file_name(&key.path).ends_with(".rdb"),
+            }
+        }
+    }
+}
+
+impl FilePrograms<'_> {
     /// Treats the data files in the arguments of an unrelated program as stored elsewhere, as by an upload.
     pub fn record_export(&mut self, program: &str, args: &[String]) {
         let earlier = self.rehearsal.journal.copies.len();
@@ -228,10 +277,11 @@ impl Shell {
         }
 
         // Collect the data files on the program's standard input and in its arguments.
-        let archive = archive_of(args).filter(|_| program == "tar").map(|path| self.location(path));
-        let storage = archive.as_ref().map_or(Storage::Outside, |at| self.storage_at(at));
-        let piped = self.piped_file(self.input.as_deref().unwrap_or_default()).ok().flatten();
-        let mut exported = Vec::from_iter(piped.and_then(|content| self.data_file_behind(&content, "-")));
+        let archive = archive_of(args).filter(|_| program == "tar").map(|path| self.paths().location(path));
+        let storage = archive.as_ref().map_or(Storage::Outside, |at| self.paths().storage_at(at));
+        let piped = self.paths().piped_file(self.state.input.as_deref().unwrap_or_default()).ok().flatten();
+        let mut exported =
+            Vec::from_iter(piped.and_then(|content| self.paths().data_file_behind(&content, "-")));
 
         let mut folder = String::new();
         let mut words = args.iter().filter(|arg| !arg.is_empty());
@@ -243,7 +293,7 @@ impl Shell {
             // As in `--file=PATH` and `@PATH`.
             let path = arg.rsplit(['=', '@']).next().unwrap_or(arg);
             let path = if path.starts_with('/') { path.to_owned() } else { format!("{folder}{path}") };
-            let files = self.exported_files(&path);
+            let files = self.disks().exported_files(&path);
             if !files.is_empty() {
                 let text = format!(
                     "The check assumes that this only reads the data in `{}`, and stores it elsewhere.",
@@ -268,50 +318,9 @@ impl Shell {
             None => self.rehearsal.journal.copies.extend(copies),
         }
     }
+}
 
-    /// Reads the data files and the copies at or below a path.
-    fn exported_files(&mut self, path: &str) -> Vec<DataFile> {
-        let location = self.location(path);
-        let FileKey { machine, path: pattern } = location.key();
-        let is_meant = |own: &str| matches_glob(&pattern, own) || own.starts_with(&format!("{pattern}/"));
-        let copies =
-            self.files.created.iter().filter(|(key, _)| key.machine == machine && is_meant(&key.path));
-        let mut files =
-            Vec::from_iter(copies.filter_map(|(key, content)| self.data_file_behind(content, &key.path)));
-
-        let may_be_path = path.contains(['/', '.']) || !self.scope.folder.is_empty();
-        if may_be_path && let Ok(Some(data)) = self.data_at(&location) {
-            let DataPath { node, pattern, .. } = &data;
-            let names = self.files_of(&data);
-            // A dump that does not exist yet still shows what the script is for.
-            if names.is_empty() {
-                self.record_read(*node, pattern);
-            }
-            for name in names {
-                self.record_read(*node, &name);
-                files.extend(self.data_file(*node, &name, &name));
-            }
-        }
-        files
-    }
-
-    /// Records the copies that are left after the last line.
-    pub fn record_remaining_copies(&mut self) {
-        let archives = std::mem::take(&mut self.files.archives).into_values();
-        let uploads = std::mem::take(&mut self.files.uploads).into_values();
-        self.rehearsal.journal.copies.extend(archives.chain(uploads).flatten());
-
-        for (key, content) in
-            self.files.created.iter().filter(|(FileKey { path, .. }, _)| !path.starts_with("/dev/null"))
-        {
-            let storage = self.files.storages.get(key).copied().unwrap_or(Storage::Outside);
-            match self.data_file_behind(content, &key.path) {
-                Some(file) => self.rehearsal.journal.copies.push(StoredCopy { file, storage }),
-                None => self.rehearsal.journal.has_false_dump |= file_name(&key.path).ends_with(".rdb"),
-            }
-        }
-    }
-
+impl Shell {
     /// Records what an accepted command shows about the runbook's purpose. `words` must be lowercase.
     pub(in crate::tools) fn record_command(&mut self, node: NodeId, args: &[String], words: &[&str]) {
         let now_us = self.rehearsal.now_us();

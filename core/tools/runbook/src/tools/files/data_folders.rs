@@ -9,7 +9,7 @@
 //! A *generated* cluster was built by the simulator, and not imported from the user's files. It has no `dir`,
 //! and its files have names such as `dump-1.rdb`, so the usual folders and names are accepted for it.
 
-use crate::shell::Shell;
+use crate::tools::parts::{Disks, Paths};
 use crate::words::{clipped, file_name, names};
 use crate::workspace::files::Entry;
 use crate::workspace::hosts::has_process;
@@ -93,7 +93,7 @@ fn has_generated_names(world: &World, node: NodeId, config: &Config) -> bool {
         && generated.conf.lines().filter(names_file).all(is_initial)
 }
 
-impl Shell {
+impl Paths<'_> {
     /// Returns the known paths of a node's data folder, inside its container or on its host.
     fn data_folders(&self, node: NodeId, is_inside: bool) -> Vec<String> {
         let world = &self.rehearsal.world;
@@ -123,8 +123,9 @@ impl Shell {
             .into_iter()
             .flat_map(|node| self.data_folders(node, location.is_in_container()));
         // If the servers are on several hosts, the operator's own machine has no data folder.
-        let is_local =
-            location.place.is_some() || self.current_machine("").is_ok() || self.rehearsal.knows_containers();
+        let is_local = location.place.is_some()
+            || self.machines().current_machine("").is_ok()
+            || self.rehearsal.knows_containers();
         is_local
             && folders.any(|folder| {
                 folder != HOME && path.starts_with(&format!("{}/", folder.trim_end_matches('/')))
@@ -291,13 +292,16 @@ impl Shell {
         }
         Ok(found.pop())
     }
+}
 
+impl Disks<'_> {
     /// Reports a `chmod` or `mkdir` that may lock a server out of its data. Owners and modes are not
     /// simulated, so this is a heuristic. It applies to packages, which run Redis as its own user. Containers
     /// are exempt, because the official images repair the owner at a start.
     pub(in crate::tools) fn check_permissions(&mut self, program: &str, args: &[String]) {
         let words = Vec::from_iter(args.iter().filter(|arg| !arg.starts_with('-')));
-        let data = words.iter().find_map(|path| self.data_at(&self.location(path)).ok().flatten());
+        let data =
+            words.iter().find_map(|path| self.paths().data_at(&self.paths().location(path)).ok().flatten());
         let Some(data) = data.filter(|it| !self.rehearsal.container(it.node).is_of_compose()) else { return };
         let is_stopped = !has_process(&self.rehearsal.world, data.node);
         let is_folder = data.pattern == "*" && !words.iter().any(|path| path.ends_with('*'));
@@ -314,7 +318,12 @@ impl Shell {
         let may_deny_access = match program {
             _ if self.rehearsal.mentions("chown") => false,
             "chmod" => words[0].ends_with('0'),
-            _ => program == "mkdir" && data.pattern == "*" && is_stopped && self.files_of(&data).is_empty(),
+            _ => {
+                program == "mkdir"
+                    && data.pattern == "*"
+                    && is_stopped
+                    && self.paths().files_of(&data).is_empty()
+            }
         };
         if may_deny_access {
             self.rehearsal.doubt(
@@ -327,8 +336,10 @@ impl Shell {
     /// Reports a start with another `dir`. A simulated server would find its files anyway.
     pub(in crate::tools) fn check_dir_change(&mut self, node: NodeId) {
         let Some(&line) = self.rehearsal.judge.edits.get(&node) else { return };
-        let dir = self.config_of(node).dir;
-        if dir != self.initial_config(node).dir && self.rehearsal.container(node).data_dir != Some(dir) {
+        let dir = self.paths().config_of(node).dir;
+        if dir != self.paths().initial_config(node).dir
+            && self.rehearsal.container(node).data_dir != Some(dir)
+        {
             self.rehearsal.doubt(
                 line,
                 "A change of `dir` is not simulated. Make sure that the new folder has the data.",
@@ -338,7 +349,7 @@ impl Shell {
 
     /// Names the data folders of a generated cluster as an assumption, because no file says where they are.
     pub(in crate::tools) fn remark_on_generated_folders(&mut self, node: NodeId) {
-        let folders = self.data_folders(node, false);
+        let folders = self.paths().data_folders(node, false);
         let text = format!(
             "These servers are generated, so their data folder is taken to be any of {}. To change that, set `{DATA_DIR}`.",
             DEFAULT_DATA_FOLDERS.replace(',', ", ")

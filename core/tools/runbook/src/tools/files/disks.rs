@@ -8,7 +8,7 @@
 //! Reads and writes are recorded in the journal, from which the runbook's goal is judged at the end.
 
 use super::data_folders::DataPath;
-use crate::shell::Shell;
+use crate::tools::parts::{Disks, FilePrograms, Paths};
 use crate::words::{clipped, file_name, names};
 use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::hosts::{Place, has_process};
@@ -28,7 +28,55 @@ pub struct Source {
     pub path: String,
 }
 
-impl Shell {
+impl Paths<'_> {
+    /// Returns the node whose data folder this is.
+    pub(in crate::tools) fn owner_of(&self, folder: &Location) -> Result<Option<NodeId>, String> {
+        Ok(self
+            .data_at(&Location { path: format!("{}/*", folder.path), ..folder.clone() })?
+            .map(|it| it.node))
+    }
+
+    /// Parses a path with an optional `HOST:` or `CONTAINER:` prefix.
+    pub(super) fn remote_location(&self, program: &str, text: &str) -> Result<Location, String> {
+        let place = match (program, text.split_once(':')) {
+            ("scp" | "rsync", Some((host, _))) => {
+                Place::named(self.rehearsal, host.rsplit('@').next().unwrap_or(host))?
+            }
+            ("docker", _) => return self.docker_location(text),
+            ("kubectl", Some((container, _))) => self.machines().container(container)?,
+            _ => return Ok(self.location(text)),
+        };
+        let path = text.split_once(':').map_or(text, |(_, path)| path);
+        Ok(Location { place: Some(place), path: normalized(path) })
+    }
+
+    /// Returns the length of a file on a node's disk, in bytes.
+    pub(super) fn len_on_disk(&self, node: NodeId, path: &str) -> u64 {
+        let files = self.rehearsal.world.node_entry(node).map(|entry| entry.files).unwrap_or_default();
+        files.iter().find(|file| file.path == path).map_or(0, |file| file.len)
+    }
+
+    /// Returns the length of a file that the script has created. Compression is not simulated.
+    pub(super) fn len_of(&self, content: &FileContent) -> u64 {
+        match content {
+            FileContent::Text(text) => text.len() as u64,
+            FileContent::Copy { node, path } => self.len_on_disk(*node, path),
+            FileContent::Gzipped(inner) => self.len_of(inner).max(1),
+        }
+    }
+
+    /// Explains why a path that the check does not know cannot be copied.
+    pub(super) fn why_not_copied(&self, from: &Location) -> String {
+        self.refuse_around_data(from).err().unwrap_or_else(|| {
+            format!(
+                "The file `{}` is not available. Copy it from a node earlier in the runbook.",
+                clipped(&from.path, 1)
+            )
+        })
+    }
+}
+
+impl Disks<'_> {
     /// Copies a file between disks. The source and the target are each a node and a path on its disk.
     pub(in crate::tools) fn copy_file(
         &mut self,
@@ -37,7 +85,7 @@ impl Shell {
     ) -> Run<()> {
         self.record_read(source_node, path);
         self.remark_on_generated_folders(target_node);
-        let bytes = |node, path| self.data_file(node, path, path).map(|it| it.bytes);
+        let bytes = |node, path| self.paths().data_file(node, path, path).map(|it| it.bytes);
         if !to_path.starts_with(COPIES) && bytes(source_node, path) != bytes(target_node, to_path) {
             self.rehearsal.journal.with_new_files.insert(target_node);
         }
@@ -91,19 +139,19 @@ impl Shell {
     /// it.
     pub(super) fn remove_other(&mut self, location: &Location, is_recursive: bool) -> Run<()> {
         if is_recursive {
-            self.refuse_around_data(location)?;
+            self.paths().refuse_around_data(location)?;
         }
         let name = file_name(&location.path);
-        let is_unknown = self.entry(location).is_none();
+        let is_unknown = self.paths().entry(location).is_none();
         let may_affect_servers =
             location.is_conf() || location.has_hidden_effect() || location.path.contains("bin/");
-        let may_mean_data = is_recursive || is_data_name(name, &self.config_of(0));
+        let may_mean_data = is_recursive || is_data_name(name, &self.paths().config_of(0));
 
         if is_unknown && (may_affect_servers || (may_mean_data && !location.is_backup())) {
             return Err(format!(
                 "It is not clear what removing `{}` does to the servers. The data folder is {}.",
                 clipped(&location.path, 1),
-                self.describe_data_folders(location)
+                self.paths().describe_data_folders(location)
             )
             .into());
         }
@@ -112,15 +160,8 @@ impl Shell {
 
     /// Removes all data files of a stopped node.
     pub(in crate::tools) fn remove_data(&mut self, node: NodeId) -> Run<()> {
-        let files = self.files_of(&DataPath::all(node));
+        let files = self.paths().files_of(&DataPath::all(node));
         if files.is_empty() { Ok(()) } else { self.remove_from(node, &files) }
-    }
-
-    /// Returns the node whose data folder this is.
-    pub(in crate::tools) fn owner_of(&self, folder: &Location) -> Result<Option<NodeId>, String> {
-        Ok(self
-            .data_at(&Location { path: format!("{}/*", folder.path), ..folder.clone() })?
-            .map(|it| it.node))
     }
 
     /// Simulates a container that is recreated with a different mount for its data. The stopped node's files
@@ -132,7 +173,7 @@ impl Shell {
         to: Option<Location>,
     ) -> Run<()> {
         if let Some(from) = from {
-            for file in self.files_of(&DataPath::all(node)) {
+            for file in self.paths().files_of(&DataPath::all(node)) {
                 let location = Location { path: format!("{}/{file}", from.path), ..from.clone() };
                 let path = self.stash_copy(node, &file)?;
                 self.store(&location, FileContent::Copy { node, path })?;
@@ -182,7 +223,7 @@ impl Shell {
 
     /// Runs `mkfs`, which deletes the data files of all servers on this machine.
     pub(in crate::tools) fn make_file_system(&mut self) -> Run {
-        let mut nodes = self.current_machine("mkfs")?.nodes;
+        let mut nodes = self.machines().current_machine("mkfs")?.nodes;
         nodes.retain(|&node| self.rehearsal.world.program_of(node).is_some_and(|kind| kind.holds_data()));
         for node in nodes {
             self.remove_data(node)?;
@@ -190,79 +231,11 @@ impl Shell {
         Ok(0)
     }
 
-    /// Parses a path with an optional `HOST:` or `CONTAINER:` prefix.
-    pub(super) fn remote_location(&self, program: &str, text: &str) -> Result<Location, String> {
-        let place = match (program, text.split_once(':')) {
-            ("scp" | "rsync", Some((host, _))) => {
-                Place::named(&self.rehearsal, host.rsplit('@').next().unwrap_or(host))?
-            }
-            ("docker", _) => return self.docker_location(text),
-            ("kubectl", Some((container, _))) => self.container(container)?,
-            _ => return Ok(self.location(text)),
-        };
-        let path = text.split_once(':').map_or(text, |(_, path)| path);
-        Ok(Location { place: Some(place), path: normalized(path) })
-    }
-
-    /// Returns the length of a file on a node's disk, in bytes.
-    pub(super) fn len_on_disk(&self, node: NodeId, path: &str) -> u64 {
-        let files = self.rehearsal.world.node_entry(node).map(|entry| entry.files).unwrap_or_default();
-        files.iter().find(|file| file.path == path).map_or(0, |file| file.len)
-    }
-
-    /// Returns the length of a file that the script has created. Compression is not simulated.
-    pub(super) fn len_of(&self, content: &FileContent) -> u64 {
-        match content {
-            FileContent::Text(text) => text.len() as u64,
-            FileContent::Copy { node, path } => self.len_on_disk(*node, path),
-            FileContent::Gzipped(inner) => self.len_of(inner).max(1),
-        }
-    }
-
-    /// Explains why a path that the check does not know cannot be copied.
-    pub(super) fn why_not_copied(&self, from: &Location) -> String {
-        self.refuse_around_data(from).err().unwrap_or_else(|| {
-            format!(
-                "The file `{}` is not available. Copy it from a node earlier in the runbook.",
-                clipped(&from.path, 1)
-            )
-        })
-    }
-
-    /// Copies a text file.
-    pub(super) fn copy_text(&mut self, program: &str, from: &Location, to: &Location) -> Run {
-        let text = self.text_at(from).map_err(|_| self.why_not_copied(from))?;
-
-        // The other programs replace the target with a new file, which matters if a container mounts it.
-        let writes_in_place = matches!(program, "cp" | "scp");
-        match if writes_in_place { None } else { self.replace_conf(program, to, 1)? } {
-            Some(status) => Ok(status),
-            None => self.store(to, FileContent::Text(text)).map(|()| 0),
-        }
-    }
-
-    /// Reports that a node does not have the source of a copy. Returns the copy's exit status.
-    pub(super) fn report_missing_file(&mut self, node: NodeId, path: &str) -> i32 {
-        let text = format!("{} has no file {} at this point.", self.rehearsal.name(node), file_name(path));
-        let is_aof = file_name(path).contains("appendonly") || path.ends_with(".aof");
-        // Scripts for several versions of Redis try both layouts of the append-only file.
-        let is_expected = is_aof && self.conditions + self.or_true_depth + self.guards > 0;
-        let advice = if is_aof {
-            "With `appendonly yes`, Redis 7 stores these files in the folder `appendonlydir`. Copy that folder."
-        } else {
-            "Send `BGSAVE` first, and wait until `INFO persistence` says `rdb_bgsave_in_progress:0`."
-        };
-
-        let level = if is_expected { Level::Warning } else { Level::Error };
-        self.rehearsal.add_finding(level, Topic::Reply, text, advice);
-        1
-    }
-
     /// Writes a file that the script has created to any location, including a data folder.
     pub(in crate::tools) fn put_file(&mut self, to: &Location, file: FileContent) -> Run<()> {
         match file {
             FileContent::Copy { node, path } => self.place_copy(&Source { node, path }, to),
-            FileContent::Gzipped(_) if self.data_at(to)?.is_some() => {
+            FileContent::Gzipped(_) if self.paths().data_at(to)?.is_some() => {
                 Err("This puts a compressed file into a data folder. Run `gunzip` on it first.".into())
             }
             file => self.store(to, file),
@@ -271,7 +244,7 @@ impl Shell {
 
     /// Writes one data file: into a data folder, as a restore does, or elsewhere, as a backup does.
     pub(super) fn place_copy(&mut self, source: &Source, to: &Location) -> Run<()> {
-        let Some(data) = self.data_at(to)? else {
+        let Some(data) = self.paths().data_at(to)? else {
             // The target is outside the data folders. Stash the bytes, unless they already are stashed.
             let path = if source.path.starts_with(COPIES) {
                 source.path.clone()
@@ -288,7 +261,7 @@ impl Shell {
         };
 
         // The target is in a data folder, so the node may load this file at its next start.
-        let config = self.config_of(data.node);
+        let config = self.paths().config_of(data.node);
         let name = self.rehearsal.name(data.node);
         let path = match data.inner {
             Some(inner) => format!("{}/{inner}", data.pattern),
@@ -306,5 +279,44 @@ impl Shell {
         self.record_placement(data.node, source.node, &path);
         self.rehearsal.record_change(self.rehearsal.line, format!("{name} has a different {path}."));
         Ok(())
+    }
+
+    /// Runs `sync`, which flushes the disks of the current machine.
+    pub(in crate::tools) fn sync(&mut self) -> Run {
+        for node in self.scope.place.clone().map(|place| place.nodes).unwrap_or_default() {
+            self.rehearsal.act(Op::SyncDisk { node: self.rehearsal.name(node) })?;
+        }
+        Ok(0)
+    }
+}
+
+impl FilePrograms<'_> {
+    /// Copies a text file.
+    pub(super) fn copy_text(&mut self, program: &str, from: &Location, to: &Location) -> Run {
+        let text = self.paths().text_at(from).map_err(|_| self.paths().why_not_copied(from))?;
+
+        // The other programs replace the target with a new file, which matters if a container mounts it.
+        let writes_in_place = matches!(program, "cp" | "scp");
+        match if writes_in_place { None } else { self.replace_conf(program, to, 1)? } {
+            Some(status) => Ok(status),
+            None => self.disks().store(to, FileContent::Text(text)).map(|()| 0),
+        }
+    }
+
+    /// Reports that a node does not have the source of a copy. Returns the copy's exit status.
+    pub(super) fn report_missing_file(&mut self, node: NodeId, path: &str) -> i32 {
+        let text = format!("{} has no file {} at this point.", self.rehearsal.name(node), file_name(path));
+        let is_aof = file_name(path).contains("appendonly") || path.ends_with(".aof");
+        // Scripts for several versions of Redis try both layouts of the append-only file.
+        let is_expected = is_aof && self.state.conditions + self.state.or_true_depth + self.state.guards > 0;
+        let advice = if is_aof {
+            "With `appendonly yes`, Redis 7 stores these files in the folder `appendonlydir`. Copy that folder."
+        } else {
+            "Send `BGSAVE` first, and wait until `INFO persistence` says `rdb_bgsave_in_progress:0`."
+        };
+
+        let level = if is_expected { Level::Warning } else { Level::Error };
+        self.rehearsal.add_finding(level, Topic::Reply, text, advice);
+        1
     }
 }

@@ -66,24 +66,24 @@ impl<'a> RunbookFiles<'a> {
     /// Applies what the program has left to do, and passes its exit status on.
     pub fn finish(self, status: i32) -> Run {
         for folder in self.made_folders.iter().filter(|_| self.is_copy_partial) {
-            self.shell.set_entry(folder, Record::Folder)?;
+            self.shell.disks().set_entry(folder, Record::Folder)?;
         }
         for (node, files) in self.removed {
-            self.shell.remove_from(node, &files)?;
+            self.shell.disks().remove_from(node, &files)?;
         }
         Ok(status)
     }
 
     fn locate(&self, path: &str) -> Result<Location, String> {
-        self.shell.remote_location(self.program, path)
+        self.shell.paths().remote_location(self.program, path)
     }
 
     /// Returns what the script's own steps have put at a location.
     fn recorded(&self, location: &Location) -> Entry {
         if let Some(content) = self.shell.files.created.get(&location.key()) {
-            return Entry::File(self.shell.len_of(content));
+            return Entry::File(self.shell.paths().len_of(content));
         }
-        match self.shell.entry(location) {
+        match self.shell.paths().entry(location) {
             Some(Record::Folder | Record::NewFolder) => Entry::Folder,
             _ if !self.shell.files.paths_below(&location.key()).is_empty() => Entry::Folder,
             Some(_) => Entry::Missing,
@@ -93,10 +93,10 @@ impl<'a> RunbookFiles<'a> {
 
     /// Returns what a node has at a path in its data folder.
     fn on_disk(&self, data: &DataPath) -> Entry {
-        match &self.shell.files_of(data)[..] {
+        match &self.shell.paths().files_of(data)[..] {
             [] => Entry::Missing,
             [file] if data.pattern != "*" && (data.inner.is_some() || !file.contains('/')) => {
-                Entry::File(self.shell.len_on_disk(data.node, file))
+                Entry::File(self.shell.paths().len_on_disk(data.node, file))
             }
             _ => Entry::Folder,
         }
@@ -104,8 +104,8 @@ impl<'a> RunbookFiles<'a> {
 
     /// Returns the relative paths of a node's files in a folder.
     fn data_below(&self, folder: &Location) -> Vec<String> {
-        let Ok(Some(data)) = self.shell.data_at(folder) else { return Vec::new() };
-        let files = self.shell.files_of(&data);
+        let Ok(Some(data)) = self.shell.paths().data_at(folder) else { return Vec::new() };
+        let files = self.shell.paths().files_of(&data);
         if data.pattern == "*" {
             return files;
         }
@@ -126,7 +126,7 @@ impl<'a> RunbookFiles<'a> {
         matches!(self.program, "cp" | "mv" | "mkdir" | "mktemp" | "touch")
             && self.shell.rehearsal.containers.helper.is_none()
             && self.recorded(location) == Entry::Missing
-            && self.shell.data_at(location) == Ok(None)
+            && self.shell.paths().data_at(location) == Ok(None)
     }
 
     fn guess_folder(&mut self, path: &str) -> Run<bool> {
@@ -135,7 +135,7 @@ impl<'a> RunbookFiles<'a> {
         let words = ["redis", "valkey", "data", "backup", "cluster"];
         if matches!(file_name(path), "." | "..")
             || words.iter().any(|word| location.path.contains(word))
-            || matches!(self.shell.data_at(&location), Ok(Some(_)))
+            || matches!(self.shell.paths().data_at(&location), Ok(Some(_)))
         {
             return Ok(true);
         }
@@ -153,7 +153,7 @@ impl<'a> RunbookFiles<'a> {
     /// Reports that the source of a copy does not exist.
     fn fail_missing_source(&mut self, error: &FileError<'_>) -> Run {
         let from = self.locate(error.path)?;
-        let (Some(data), Some(target)) = (self.shell.data_at(&from)?, self.operands.last()) else {
+        let (Some(data), Some(target)) = (self.shell.paths().data_at(&from)?, self.operands.last()) else {
             return self.shell.fail(error.to_string(), "Check the line that should create it.", 1);
         };
 
@@ -170,10 +170,10 @@ impl<'a> RunbookFiles<'a> {
         if is_into {
             copy = copy.child(file_name(&from.path));
         }
-        if self.shell.entry(&copy).is_none() && self.shell.data_at(&copy) == Ok(None) {
-            self.shell.set_entry(&copy, Record::Missing)?;
+        if self.shell.paths().entry(&copy).is_none() && self.shell.paths().data_at(&copy) == Ok(None) {
+            self.shell.disks().set_entry(&copy, Record::Missing)?;
         }
-        Ok(self.shell.report_missing_file(data.node, &from.path))
+        Ok(self.shell.file_programs().report_missing_file(data.node, &from.path))
     }
 }
 
@@ -184,15 +184,15 @@ impl FileSystem for RunbookFiles<'_> {
             _ if path.is_empty() => return Ok(Entry::Missing),
             Purpose::Prepare => return Ok(self.recorded(&location)),
             Purpose::List | Purpose::Test if self.recorded(&location) != Entry::Folder => {
-                let entry = self.shell.tested_entry(path)?;
+                let entry = self.shell.disks().tested_entry(path)?;
                 return Ok(if is_pattern(path) && entry != Entry::Missing { Entry::Unknown } else { entry });
             }
-            Purpose::Copy => self.shell.find_backup(&location)?,
+            Purpose::Copy => self.shell.disks().find_backup(&location)?,
             _ => {}
         }
 
         let recorded = self.recorded(&location);
-        let data = match self.shell.data_at(&location) {
+        let data = match self.shell.paths().data_at(&location) {
             _ if matches!(recorded, Entry::File(_)) => None,
             Err(_) if self.purpose == Purpose::Display => None,
             Err(_) if self.purpose != Purpose::Remove && recorded == Entry::Folder => None,
@@ -213,7 +213,7 @@ impl FileSystem for RunbookFiles<'_> {
 
     fn target_entry(&mut self, path: &str) -> Run<Entry> {
         let location = self.locate(path)?;
-        Ok(match (self.recorded(&location), self.shell.data_at(&location).unwrap_or(None)) {
+        Ok(match (self.recorded(&location), self.shell.paths().data_at(&location).unwrap_or(None)) {
             (recorded @ (Entry::File(_) | Entry::Folder), _) => recorded,
             (_, Some(data)) if data.pattern == "*" => Entry::Folder,
             // A disk has no empty folders, so the AOF's folder may exist without files.
@@ -235,9 +235,9 @@ impl FileSystem for RunbookFiles<'_> {
             Question::Exists if is_tested && self.purpose == Purpose::Remove => refuse("rm -f"),
             Question::Exists => Ok(true),
             // The files in a data folder belong to the node.
-            Question::IsFree if self.shell.data_at(&location) != Ok(None) => Ok(true),
+            Question::IsFree if self.shell.paths().data_at(&location) != Ok(None) => Ok(true),
             Question::IsFree if is_tested => refuse("mkdir -p"),
-            Question::IsFree => self.shell.set_entry(&location, Record::Missing).map(|()| true),
+            Question::IsFree => self.shell.disks().set_entry(&location, Record::Missing).map(|()| true),
             Question::IsFolder => self.guess_folder(path),
             // A name without an extension is taken to be a folder.
             Question::IsTargetFolder => Ok(path.ends_with('.')
@@ -249,7 +249,7 @@ impl FileSystem for RunbookFiles<'_> {
         let unexpanded = Ok(vec![operand.to_owned()]);
         let is_remote = self.purpose == Purpose::Copy && operand.contains(':');
         if matches!(self.purpose, Purpose::Copy | Purpose::Remove) && !is_remote {
-            self.shell.check_expanded(operand)?;
+            self.shell.paths().check_expanded(operand)?;
         }
         let (folder, pattern) = operand.split_at(operand.rfind('/').map_or(0, |at| at + 1));
         if !is_pattern(pattern) || !matches!(self.purpose, Purpose::Copy | Purpose::Remove | Purpose::Display)
@@ -258,14 +258,14 @@ impl FileSystem for RunbookFiles<'_> {
         }
 
         // Outside a data folder, `remove` must also judge the matches that the check does not know.
-        let data = self.shell.data_at(&self.locate(operand)?).unwrap_or(None);
+        let data = self.shell.paths().data_at(&self.locate(operand)?).unwrap_or(None);
         if data.is_none() && self.purpose == Purpose::Remove {
             return unexpanded;
         }
 
         // The pattern can also match the data folder itself, as `/var/lib/redis/*` does for `7001`.
         let parent = self.locate(folder)?;
-        if data.as_ref().is_some_and(|data| !self.shell.files_of(data).is_empty())
+        if data.as_ref().is_some_and(|data| !self.shell.paths().files_of(data).is_empty())
             && self.data_below(&parent).is_empty()
         {
             return Ok(vec![format!("{operand}/.")]);
@@ -283,21 +283,22 @@ impl FileSystem for RunbookFiles<'_> {
 
     fn names_in(&mut self, folder: &str) -> Run<Option<Vec<String>>> {
         let location = self.locate(folder)?;
-        let is_complete = self.shell.entry(&location) == Some(Record::NewFolder);
+        let is_complete = self.shell.paths().entry(&location) == Some(Record::NewFolder);
         Ok((is_complete || self.purpose == Purpose::Display).then(|| self.known_names(&location)))
     }
 
     fn paths_below(&mut self, folder: &str) -> Run<Vec<String>> {
         let location = self.locate(folder)?;
         let paths = [self.data_below(&location), self.shell.files.paths_below(&location.key())].concat();
-        if self.shell.entry(&location) != Some(Record::NewFolder) {
+        if self.shell.paths().entry(&location) != Some(Record::NewFolder) {
             if paths.iter().all(|path| path.ends_with('/')) {
-                return Err(self.shell.why_not_copied(&location).into());
+                return Err(self.shell.paths().why_not_copied(&location).into());
             }
             self.is_copy_partial = true;
         }
 
-        let is_partial = |path: &String| self.shell.entry(&location.child(path)) == Some(Record::Folder);
+        let is_partial =
+            |path: &String| self.shell.paths().entry(&location.child(path)) == Some(Record::Folder);
         self.is_copy_partial |= paths.iter().any(is_partial);
         Ok([String::new()].into_iter().chain(paths).collect())
     }
@@ -310,7 +311,9 @@ impl FileSystem for RunbookFiles<'_> {
     fn why_unwritable(&mut self, path: &str) -> Option<Errno> {
         // A helper is a container without a server, as in `docker run -v data:/data alpine cp …`.
         let mounts = self.shell.rehearsal.containers.helper.as_deref().unwrap_or_default();
-        if Mount::find(mounts, &self.shell.full_path(path)).is_some_and(|(mount, _)| mount.is_read_only) {
+        if Mount::find(mounts, &self.shell.paths().full_path(path))
+            .is_some_and(|(mount, _)| mount.is_read_only)
+        {
             return Some(READ_ONLY);
         }
         let folder = parent(&self.locate(path).ok()?)?;
@@ -319,75 +322,75 @@ impl FileSystem for RunbookFiles<'_> {
 
     fn make_folder(&mut self, path: &str) -> Run<()> {
         let location = self.locate(path)?;
-        if self.shell.data_at(&location) != Ok(None) {
+        if self.shell.paths().data_at(&location) != Ok(None) {
             return Ok(());
         }
         self.made_folders.push(location.clone());
-        match self.shell.entry(&location) {
-            Some(Record::Missing) => self.shell.record_new_folder(location),
+        match self.shell.paths().entry(&location) {
+            Some(Record::Missing) => self.shell.disks().record_new_folder(location),
             Some(_) => Ok(()),
-            None if self.program == "mktemp" => self.shell.set_entry(&location, Record::NewFolder),
-            None => self.shell.set_entry(&location, Record::Folder),
+            None if self.program == "mktemp" => self.shell.disks().set_entry(&location, Record::NewFolder),
+            None => self.shell.disks().set_entry(&location, Record::Folder),
         }
     }
 
     fn make_file(&mut self, path: &str) -> Run<()> {
         // `touch` leaves a server's configuration or log as it is.
         let location = self.locate(path)?;
-        if self.program == "touch" && self.shell.text_at(&location).is_ok() {
+        if self.program == "touch" && self.shell.paths().text_at(&location).is_ok() {
             return Ok(());
         }
-        self.shell.store(&location, FileContent::Text(String::new()))
+        self.shell.disks().store(&location, FileContent::Text(String::new()))
     }
 
     fn copy_file(&mut self, from: &str, to: &str) -> Run {
         let (from, to) = (self.locate(from)?, self.locate(to)?);
-        if self.program == "mv" && from.is_conf() && self.shell.entry(&from).is_none() {
+        if self.program == "mv" && from.is_conf() && self.shell.paths().entry(&from).is_none() {
             return Err("A node cannot lose its configuration file here. Write `cp` for a copy.".into());
         }
 
         match self.shell.files.created.get(&from.key()).cloned() {
             Some(FileContent::Text(_)) => {}
-            Some(file) => return self.shell.put_file(&to, file).map(|()| 0),
+            Some(file) => return self.shell.disks().put_file(&to, file).map(|()| 0),
             None => {
-                if let Some(data) = self.shell.data_at(&from)?
-                    && let Some(path) = self.shell.files_of(&data).pop()
+                if let Some(data) = self.shell.paths().data_at(&from)?
+                    && let Some(path) = self.shell.paths().files_of(&data).pop()
                 {
-                    return self.shell.place_copy(&Source { node: data.node, path }, &to).map(|()| 0);
+                    return self.shell.disks().place_copy(&Source { node: data.node, path }, &to).map(|()| 0);
                 }
             }
         }
-        self.shell.copy_text(self.program, &from, &to)
+        self.shell.file_programs().copy_text(self.program, &from, &to)
     }
 
     fn remove(&mut self, path: &str, is_recursive: bool) -> Run<Option<Errno>> {
         let location = self.locate(path)?;
         let recorded = self.recorded(&location);
         let is_own_file = matches!(recorded, Entry::File(_));
-        match if is_own_file { None } else { self.shell.data_at(&location)? } {
+        match if is_own_file { None } else { self.shell.paths().data_at(&location)? } {
             Some(data) => {
                 if data.pattern == "*" {
-                    self.shell.remove_created(&location.child("*"))?;
+                    self.shell.disks().remove_created(&location.child("*"))?;
                 }
-                let files = self.shell.files_of(&data);
+                let files = self.shell.paths().files_of(&data);
                 self.removed.entry(data.node).or_default().extend(files);
             }
-            None if is_own_file => self.shell.remove_created(&location)?,
+            None if is_own_file => self.shell.disks().remove_created(&location)?,
             // Such a file is derived from its node, like a log.
             None if self.program == "mv" && recorded == Entry::Unknown => {}
-            None => self.shell.remove_other(&location, is_recursive)?,
+            None => self.shell.disks().remove_other(&location, is_recursive)?,
         }
         Ok(None)
     }
 
     fn enter(&mut self, folder: &str) -> Run<()> {
-        let path = self.shell.full_path(folder);
+        let path = self.shell.paths().full_path(folder);
         let is_home = path.is_empty() || path == HOME;
         if !is_home {
-            self.shell.assume_project_folder(folder);
+            self.shell.disks().assume_project_folder(folder);
         }
 
-        let previous = self.shell.working_folder();
+        let previous = self.shell.paths().working_folder();
         self.shell.scope.export("OLDPWD", &previous);
         self.shell.scope.folder = if is_home { String::new() } else { path };
         Ok(())

@@ -5,6 +5,7 @@ pub mod commands;
 pub(super) mod copies;
 pub(super) mod data_folders;
 pub(super) mod disks;
+mod edits;
 pub(super) mod exports;
 mod file_system;
 pub(super) mod folders;

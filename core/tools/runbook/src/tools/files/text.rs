@@ -1,4 +1,4 @@
-//! Resolves the paths in a runbook, and reads and writes text files, as in `cat`, `>>` and `sed -i`.
+//! Resolves the paths in a runbook, and reads and writes text files, as in `cat` and `>>`.
 //!
 //! A `Location` is a path on a machine or in a container. There is no real file system. The script's own
 //! files exist only in `files.created`. A server's redis.conf, log and PID file are derived from its node,
@@ -6,34 +6,26 @@
 //! that was opened. Any other file is unknown, and reading it returns an `Err`, which makes the check incomplete.
 
 use super::data_folders::DataPath;
-use crate::shell::{NAMES_MAX, Shell};
+use crate::shell::NAMES_MAX;
 use crate::tools::docker::helpers::path_on_host;
+use crate::tools::parts::{Disks, Paths};
 use crate::words::{clipped, file_name};
 use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::hosts::resolve_nodes;
 use crate::workspace::kubectl::NO_HOST_FILES;
-use crate::workspace::location::{Location, is_nodes_conf, normalized, parent};
+use crate::workspace::location::{Location, full_path, is_nodes_conf, parent};
 use vitrine_core::config::Config;
 use vitrine_core::sim::model::Op;
-use vitrine_import::word_list::is_in;
 use vitrine_kubernetes::container::File;
-use vitrine_report::runbook::Topic;
-use vitrine_report::{Level, NodeId};
-use vitrine_shell::options::Options;
-use vitrine_shell::{Run, backup_path, matches_glob, sed};
+use vitrine_report::NodeId;
+use vitrine_shell::{Run, matches_glob};
 
 /// The maximum size of a file that a script writes, in bytes.
 const FILE_LEN_MAX: usize = 1 << 20;
-/// The names under which a script may know the opened configuration, whatever that was called.
-const USUAL_CONFS: &str = "redis.conf valkey.conf sentinel.conf";
-/// The status of `sed` after an I/O error.
-const SED_FAILED: i32 = 4;
-
-impl Shell {
+impl Paths<'_> {
     /// Resolves a path against the working directory, and normalises it.
     pub fn full_path(&self, path: &str) -> String {
-        let is_relative = !path.starts_with(['/', '~']) && !self.scope.folder.is_empty();
-        normalized(&if is_relative { format!("{}/{path}", self.scope.folder) } else { path.to_owned() })
+        full_path(&self.scope.folder, path)
     }
 
     /// Resolves a path on the current machine. In a helper container of `docker run`, mounts lead to the
@@ -97,7 +89,7 @@ impl Shell {
 
     /// Returns the text of a file.
     pub fn read_file(&self, path: &str) -> Run<String> {
-        let Some(shell) = self.pod_shell() else { return Ok(self.text_at(&self.location(path))?) };
+        let Some(shell) = self.machines().pod_shell() else { return Ok(self.text_at(&self.location(path))?) };
         match self.file_in_pod(&shell, path)? {
             Some(File::Text(text)) => Ok(text.to_string()),
             Some(File::Opaque(_)) => {
@@ -152,14 +144,16 @@ impl Shell {
         })
     }
 
-    fn refuse_write_in_pod(&self, location: &Location) -> Run<()> {
-        match self.pod_shell() {
+    pub(super) fn refuse_write_in_pod(&self, location: &Location) -> Run<()> {
+        match self.machines().pod_shell() {
             None => Ok(()),
             Some(_) if location.path.ends_with(".conf") && !is_nodes_conf(file_name(&location.path)) => Err(NO_HOST_FILES.into()),
             Some(_) => Err("A runbook cannot write or edit files inside a pod here. Redirect the output outside of `kubectl exec`.".into()),
         }
     }
+}
 
+impl Disks<'_> {
     /// Writes a text to a file.
     pub fn write_file(&mut self, path: &str, text: &str, append: bool) -> Run<()> {
         if path.starts_with("/dev/") {
@@ -171,10 +165,10 @@ impl Shell {
             };
         }
 
-        let location = self.location(path);
-        self.refuse_write_in_pod(&location)?;
-        let folder = self.location(path.rsplit_once('/').map_or(".", |(folder, _)| folder));
-        if path.is_empty() || self.entry(&folder) == Some(Entry::Missing) {
+        let location = self.paths().location(path);
+        self.paths().refuse_write_in_pod(&location)?;
+        let folder = self.paths().location(path.rsplit_once('/').map_or(".", |(folder, _)| folder));
+        if path.is_empty() || self.paths().entry(&folder) == Some(Entry::Missing) {
             return Err(format!(
                 "`{}` cannot be written. Create its folder, or check for an empty variable.",
                 clipped(path, 1)
@@ -182,7 +176,7 @@ impl Shell {
             .into());
         }
 
-        match self.piped_file(text)? {
+        match self.paths().piped_file(text)? {
             // The shell truncates the target before the program reads it, as in `gzip -c FILE > FILE`.
             Some(_) if !append && self.files.piped_source == Some(location.key()) => {
                 return self.store(&location, FileContent::Text(String::new()));
@@ -194,10 +188,12 @@ impl Shell {
             None => {}
         }
 
-        let before = match append.then(|| self.text_at(&location)) {
+        let before = match append.then(|| self.paths().text_at(&location)) {
             // It may be the configuration of a server that runs in a home directory.
             Some(Err(why))
-                if path.ends_with(".conf") && location.is_auxiliary() && self.entry(&location).is_none() =>
+                if path.ends_with(".conf")
+                    && location.is_auxiliary()
+                    && self.paths().entry(&location).is_none() =>
             {
                 return Err(why.into());
             }
@@ -223,13 +219,13 @@ impl Shell {
             .into());
         }
 
-        if let (FileContent::Text(text), Some(_)) = (&file, self.original_env_file(location)) {
+        if let (FileContent::Text(text), Some(_)) = (&file, self.paths().original_env_file(location)) {
             crate::secrets::learn_from_env_file(&mut self.rehearsal.secrets, text);
         }
 
         match file {
             FileContent::Text(conf) if location.is_conf() => {
-                let node = self.node_of(location)?;
+                let node = self.paths().node_of(location)?;
                 self.check_conf_write(location, node)?;
                 self.rehearsal.judge.edits.insert(node, self.rehearsal.line);
                 let node = self.rehearsal.name(node);
@@ -242,7 +238,7 @@ impl Shell {
                 let conf = vitrine_core::sim::marks::strip(&conf);
                 self.rehearsal.act(Op::WriteConf { node, conf }).map(drop)
             }
-            FileContent::Text(_) if self.data_at(location)?.is_some() => {
+            FileContent::Text(_) if self.paths().data_at(location)?.is_some() => {
                 Err("Redis data files cannot be edited here. Use `rm` or `cp`.".into())
             }
             _ if location.has_hidden_effect() => Err(format!(
@@ -251,88 +247,20 @@ impl Shell {
             )
             .into()),
             FileContent::Text(text) if location.is_tuning() => {
-                let text = self.tune_kernel(location, text)?;
+                let text = self.kernel().tune_kernel(location, text)?;
                 self.files.created.insert(location.key(), FileContent::Text(text));
                 Ok(())
             }
             file => {
                 if location.path.ends_with(".conf") {
-                    self.refuse_in_unknown_folder(location)?;
+                    self.paths().refuse_in_unknown_folder(location)?;
                 }
                 if !matches!(file, FileContent::Text(_)) {
-                    self.files.storages.insert(location.key(), self.storage_at(location));
+                    self.files.storages.insert(location.key(), self.paths().storage_at(location));
                 }
                 self.files.created.insert(location.key(), file);
                 Ok(())
             }
         }
-    }
-
-    /// Reports a `sed` pattern that matches no line of a node's configuration. The simulated file can lack
-    /// lines of the real one, so only the user's own file shows that the edit has no effect.
-    fn report_missed_edit(
-        &mut self,
-        options: &Options<'_>,
-        scripts: &[&str],
-        file: &str,
-        has_changed: bool,
-    ) -> Run<()> {
-        let originals = self.rehearsal.originals();
-        let node = self.rehearsal.name(self.node_of(&self.location(file))?);
-        let is_meant = |name: &str| file_name(file) == name || is_in(USUAL_CONFS, file_name(file));
-        let original = originals.conf(&node).filter(|(name, _)| is_meant(name));
-        let file = clipped(file, 1);
-
-        if let Some((_, text)) = original.filter(|_| !has_changed)
-            && sed(self, options, scripts, text)?.text == text
-        {
-            let text =
-                format!("A `sed` pattern matches no line of your `{file}`, so its edit has no effect.");
-            let advice = "Correct the pattern, or append the directive with `>>`.";
-            self.rehearsal.add_finding(Level::Warning, Topic::Config, text, advice);
-            return Ok(());
-        }
-
-        let text =
-            format!("A `sed` pattern matched no line of the simulated `{file}`, so its edit was not tried.");
-        let advice = match original {
-            Some(_) => {
-                "Write one pattern for each `sed`, and match a line that is no comment. Or append the directive with `>>`."
-            }
-            None => "Open your own redis.conf before the check, or append the directive with `>>`.",
-        };
-        self.rehearsal.add_finding(Level::Unchecked, Topic::Config, text, advice);
-        self.rehearsal.begin_gap(self.rehearsal.line);
-        Ok(())
-    }
-
-    /// Runs `sed -i`.
-    pub fn edit_files(&mut self, options: &Options<'_>, scripts: &[&str], files: &[String]) -> Run {
-        for file in files {
-            self.refuse_write_in_pod(&self.location(file))?;
-            if self.edit_image(options, scripts, file)? {
-                continue;
-            }
-            if let Some(status) = self.replace_conf("sed", &self.location(file), SED_FAILED)? {
-                return Ok(status);
-            }
-
-            let before = self.read_file(file)?;
-            let edited = sed(self, options, scripts, &before)?;
-            let after = edited.text;
-            if edited.has_missed && self.location(file).is_conf() {
-                self.report_missed_edit(options, scripts, file, after != before)?;
-            }
-
-            if after == before {
-                self.rehearsal.record_output(&format!("`sed` changed nothing in {file}."), 1);
-            } else {
-                self.write_file(file, &after, false)?;
-            }
-            if let Some(backup) = backup_path(options, file) {
-                self.write_file(&backup, &before, false)?;
-            }
-        }
-        Ok(0)
     }
 }

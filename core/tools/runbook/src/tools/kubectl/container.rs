@@ -11,6 +11,7 @@ use super::{GLOBAL_OPTIONS, as_sentences};
 use crate::script::effect::{Effect, Effects};
 use crate::shell::output::Output;
 use crate::shell::{Scope, Shell};
+use crate::tools::parts::{Machines, Paths};
 use crate::tools::remote::{Attached, Remote};
 use crate::words::{clipped, file_name};
 use crate::workspace::hosts::Place;
@@ -53,12 +54,75 @@ pub(super) fn scope_of(shell: Rc<PodShell>, nodes: Vec<NodeId>) -> Scope {
     scope
 }
 
-impl Shell {
+impl Machines<'_> {
     /// Returns the container in which commands run now.
     pub fn pod_shell(&self) -> Option<Rc<PodShell>> {
         self.scope.place.as_ref()?.pod.clone()
     }
 
+    /// Returns the scope of a new shell in a running container.
+    fn scope_in(&self, pod: &PodStatus, container: &str) -> Option<Scope> {
+        let status = pod.containers.iter().chain(&pod.init_containers).find(|it| it.name == container)?;
+        let mut nodes: Vec<NodeId> = pod.containers.iter().filter_map(|it| it.node).collect();
+        nodes.order_by_key(|&node| Some(node) != status.node);
+        let environment = self.rehearsal.world.container_environment(&pod.name, container)?.clone();
+        let restarts = status.restarts;
+        let container = container.to_owned();
+        Some(scope_of(
+            Rc::new(PodShell { pod: pod.name.clone(), container, pod_uid: pod.uid, restarts, environment }),
+            nodes,
+        ))
+    }
+}
+
+impl Paths<'_> {
+    fn files_in(&self, shell: &PodShell) -> Files {
+        self.rehearsal.world.container_files(&shell.pod, &shell.container).unwrap_or_default()
+    }
+
+    /// Returns a file of the container; `None` if it does not exist. Only the content of volumes is fully known.
+    pub fn file_in_pod(&self, shell: &PodShell, path: &str) -> Result<Option<File>, String> {
+        let mut files = self.files_in(shell);
+        let path = self.full_path(path);
+        files.gap_at(&path).map_or(Ok(()), Err)?;
+        let below = format!("{}/", path.trim_end_matches('/'));
+        let is_folder = files.files.keys().any(|it| it.starts_with(&below))
+            || files.mounts.iter().any(|it| it.0.trim_end_matches('/') == path);
+        let is_in_volume =
+            files.mounts.iter().any(|it| path.starts_with(&format!("{}/", it.0.trim_end_matches('/'))));
+        match files.files.remove(&path) {
+            None if path == "/dev/null" => Ok(Some(File::Text("".into()))),
+            None if is_folder || !is_in_volume => Err(format!(
+                "`{}` is not a simulated file of {}. Use a file in one of its volumes.",
+                clipped(&path, 1),
+                shell.pod
+            )),
+            file => Ok(file),
+        }
+    }
+
+    /// Expands a pattern such as `/data/*` in a volume of the container.
+    pub fn expand_in_pod(&self, shell: &PodShell, pattern: &str) -> Option<Vec<String>> {
+        let files = self.files_in(shell);
+        let name = file_name(pattern);
+        let written = &pattern[..pattern.len() - name.len()];
+        let folder = format!("{}/", self.full_path(written).trim_end_matches('/'));
+        let is_in_volume =
+            files.mounts.iter().any(|it| folder.starts_with(&format!("{}/", it.0.trim_end_matches('/'))));
+        let names = files.files.keys().filter_map(|path| path.strip_prefix(&folder)?.split('/').next());
+        let mut found: Vec<String> = names
+            .filter(|file_path| {
+                matches_glob(name, file_path) && (!file_path.starts_with('.') || name.starts_with('.'))
+            })
+            .map(|file_path| format!("{written}{file_path}"))
+            .collect();
+        found.dedup();
+        let is_known = is_in_volume && files.gap_at(folder.trim_end_matches('/')).is_none();
+        (is_known && !written.contains(['*', '?', '['])).then_some(found)
+    }
+}
+
+impl Shell {
     /// Finds the container of a `kubectl exec`. If there is none, the inner error is kubectl's exit status.
     pub(super) fn find_container(&mut self, args: &[String]) -> Run<Result<(Exec, PodStatus), i32>> {
         let world = &self.rehearsal.world;
@@ -77,30 +141,17 @@ impl Shell {
         }
     }
 
-    /// Returns the scope of a new shell in a running container.
-    fn scope_in(&self, pod: &PodStatus, container: &str) -> Option<Scope> {
-        let status = pod.containers.iter().chain(&pod.init_containers).find(|it| it.name == container)?;
-        let mut nodes: Vec<NodeId> = pod.containers.iter().filter_map(|it| it.node).collect();
-        nodes.order_by_key(|&node| Some(node) != status.node);
-        let environment = self.rehearsal.world.container_environment(&pod.name, container)?.clone();
-        let restarts = status.restarts;
-        let container = container.to_owned();
-        Some(scope_of(
-            Rc::new(PodShell { pod: pod.name.clone(), container, pod_uid: pod.uid, restarts, environment }),
-            nodes,
-        ))
-    }
-
     /// Follows a shell prompt such as `root@redis-0:/data#` into a pod, or out of it.
     pub fn follow_prompt(&mut self, host: &str) {
-        if self.pod_shell().is_some_and(|shell| shell.environment.hostname == host) {
+        if self.machines().pod_shell().is_some_and(|shell| shell.environment.hostname == host) {
             return;
         }
         if let Some(operator) = std::mem::take(&mut self.login_scopes).into_iter().next() {
             self.scope = operator;
         }
         let pod = self.rehearsal.world.pods().into_iter().find(|pod| pod.name == host);
-        if let Some(scope) = pod.and_then(|pod| self.scope_in(&pod, &pod.containers.first()?.name)) {
+        if let Some(scope) = pod.and_then(|pod| self.machines().scope_in(&pod, &pod.containers.first()?.name))
+        {
             let operator = std::mem::replace(&mut self.scope, scope);
             self.login_scopes.push(operator);
         }
@@ -112,7 +163,8 @@ impl Shell {
             Ok(found) => found,
             Err(status) => return Ok(status),
         };
-        let scope = self.scope_in(&pod, &exec.container).ok_or("This container has not started.")?;
+        let scope =
+            self.machines().scope_in(&pod, &exec.container).ok_or("This container has not started.")?;
         let attach = AttachOptions { has_input: exec.passes_input, wants_tty: exec.has_terminal };
         self.attach_to_pod(scope, &exec.command, attach).await
     }
@@ -195,7 +247,7 @@ impl Shell {
             )
             .into());
         }
-        if is_in("cp mv ln", name) && args.last().is_some_and(|path| self.location(path).is_conf()) {
+        if is_in("cp mv ln", name) && args.last().is_some_and(|path| self.paths().location(path).is_conf()) {
             return Err(NO_HOST_FILES.into());
         }
 
@@ -231,51 +283,6 @@ impl Shell {
 
         self.rehearsal.advance(crate::tools::START_US).await?;
         boxed(|| self.run_kubectl(&words, input.as_deref(), is_step)).await
-    }
-
-    fn files_in(&self, shell: &PodShell) -> Files {
-        self.rehearsal.world.container_files(&shell.pod, &shell.container).unwrap_or_default()
-    }
-
-    /// Returns a file of the container; `None` if it does not exist. Only the content of volumes is fully known.
-    pub fn file_in_pod(&self, shell: &PodShell, path: &str) -> Result<Option<File>, String> {
-        let mut files = self.files_in(shell);
-        let path = self.full_path(path);
-        files.gap_at(&path).map_or(Ok(()), Err)?;
-        let below = format!("{}/", path.trim_end_matches('/'));
-        let is_folder = files.files.keys().any(|it| it.starts_with(&below))
-            || files.mounts.iter().any(|it| it.0.trim_end_matches('/') == path);
-        let is_in_volume =
-            files.mounts.iter().any(|it| path.starts_with(&format!("{}/", it.0.trim_end_matches('/'))));
-        match files.files.remove(&path) {
-            None if path == "/dev/null" => Ok(Some(File::Text("".into()))),
-            None if is_folder || !is_in_volume => Err(format!(
-                "`{}` is not a simulated file of {}. Use a file in one of its volumes.",
-                clipped(&path, 1),
-                shell.pod
-            )),
-            file => Ok(file),
-        }
-    }
-
-    /// Expands a pattern such as `/data/*` in a volume of the container.
-    pub fn expand_in_pod(&self, shell: &PodShell, pattern: &str) -> Option<Vec<String>> {
-        let files = self.files_in(shell);
-        let name = file_name(pattern);
-        let written = &pattern[..pattern.len() - name.len()];
-        let folder = format!("{}/", self.full_path(written).trim_end_matches('/'));
-        let is_in_volume =
-            files.mounts.iter().any(|it| folder.starts_with(&format!("{}/", it.0.trim_end_matches('/'))));
-        let names = files.files.keys().filter_map(|path| path.strip_prefix(&folder)?.split('/').next());
-        let mut found: Vec<String> = names
-            .filter(|file_path| {
-                matches_glob(name, file_path) && (!file_path.starts_with('.') || name.starts_with('.'))
-            })
-            .map(|file_path| format!("{written}{file_path}"))
-            .collect();
-        found.dedup();
-        let is_known = is_in_volume && files.gap_at(folder.trim_end_matches('/')).is_none();
-        (is_known && !written.contains(['*', '?', '['])).then_some(found)
     }
 
     /// Runs `kubectl cp POD:FILE PATH` for a server's data files.

@@ -82,7 +82,7 @@ impl Shell {
         for &path in &paths {
             match path {
                 "-" | "/dev/stdin" => texts.push(self.input.as_mut().map(std::mem::take).unwrap_or_default()),
-                _ => match self.read_file(path) {
+                _ => match self.paths().read_file(path) {
                     Ok(text) => texts.push(text),
                     Err(_) => unknown.push(path),
                 },

@@ -60,7 +60,7 @@ impl Shell {
     /// Returns what the DNS faults do to a name here. `Ok(Some(_))` is an address from an outdated reply.
     fn look_up_under_faults(&self, name: &str, port: u16) -> Result<Option<String>, LookupError> {
         let world = &self.rehearsal.world;
-        let shell = self.pod_shell();
+        let shell = self.machines().pod_shell();
         let here = self.scope.place.as_ref().map(|it| it.nodes[0]);
         let is_node = world.node_index(name).is_some();
         // /etc/hosts has a pod's own name. The operator's machine has a simulated resolver only for a cluster's names.
@@ -143,7 +143,7 @@ impl Shell {
         port: Option<u16>,
         needs_peers: bool,
     ) -> Run<Route> {
-        self.refuse_helpers_localhost(host.unwrap_or("127.0.0.1"))?;
+        self.machines().refuse_helpers_localhost(host.unwrap_or("127.0.0.1"))?;
         if let Some(route) = self.route_in_container(host, port)? {
             return Ok(route);
         }
@@ -151,7 +151,7 @@ impl Shell {
         let world = &self.rehearsal.world;
         let route_by_name =
             || node_at(&self.rehearsal, self.scope.place.as_ref(), host, port).map(Route::Node);
-        let shell = self.pod_shell();
+        let shell = self.machines().pod_shell();
         let name = host.unwrap_or("127.0.0.1");
         let target_port = port.unwrap_or(DEFAULT_PORT);
 

@@ -1,4 +1,4 @@
-//! Starts servers, and simulates the commands that act on a whole machine: `reboot` and `sync`.
+//! Starts servers, and simulates the commands that act on a whole machine, such as `reboot`.
 //!
 //! Each command finds its nodes, applies simulator actions to them, and returns an exit status. A
 //! *supervisor* is what restarts a server, such as systemd or Docker. `begin_step` makes the current line
@@ -41,13 +41,13 @@ impl Shell {
                 if data_mount(self.rehearsal.container(node))
                     .is_some_and(|it| it.source == MountSource::Memory)
                 {
-                    self.remove_data(node)?;
+                    self.disks().remove_data(node)?;
                 }
                 self.rehearsal.containers.removed.remove(&node);
-                self.check_dir_change(node);
-                self.record_start(node);
+                self.disks().check_dir_change(node);
+                self.disks().record_start(node);
                 self.rehearsal.check_directives(node);
-                self.release_huge_pages(node)?;
+                self.kernel().release_huge_pages(node)?;
                 self.rehearsal.act(Op::Start { node: name })?;
             }
         }
@@ -74,7 +74,7 @@ impl Shell {
     /// Shuts down a machine's servers cleanly, and then powers it off. After a reboot they start
     /// automatically, unless their supervisors leave them down.
     pub(in crate::tools) async fn power_off_or_reboot(&mut self, name: &str, args: &[String]) -> Run {
-        let nodes = self.current_machine(name)?.nodes;
+        let nodes = self.machines().current_machine(name)?.nodes;
         let is_reboot = name == "reboot" || Options::of(args, "").has("r");
         if is_reboot && nodes.iter().any(|&node| self.lacks_package(node, "")) {
             return Err("A reboot after the server's package was removed is not simulated. Install and start the new server first.".into());
@@ -104,7 +104,7 @@ impl Shell {
             }
         }
 
-        self.reset_kernels()?;
+        self.kernel().reset_kernels()?;
         self.rehearsal.observe();
         if is_reboot {
             self.rehearsal.record_output(
@@ -115,14 +115,6 @@ impl Shell {
         // The shutdown closes the ssh session.
         if let Some(scope) = self.login_scopes.pop() {
             self.scope = scope;
-        }
-        Ok(0)
-    }
-
-    /// Runs `sync`, which flushes the disks of the current machine.
-    pub(in crate::tools) fn sync(&mut self) -> Run {
-        for node in self.scope.place.clone().map(|place| place.nodes).unwrap_or_default() {
-            self.rehearsal.act(Op::SyncDisk { node: self.rehearsal.name(node) })?;
         }
         Ok(0)
     }

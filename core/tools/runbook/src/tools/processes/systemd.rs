@@ -52,7 +52,8 @@ impl Shell {
             return self.power_off_or_reboot(word, &[]).await;
         }
 
-        let (nodes, unknown) = resolve_each(&self.rehearsal, &command.units, |it| self.nodes_for_unit(it));
+        let (nodes, unknown) =
+            resolve_each(&self.rehearsal, &command.units, |it| self.machines().nodes_for_unit(it));
         for &node in &nodes {
             match word {
                 "disable" => self.rehearsal.journal.disabled_units.insert(node, self.rehearsal.line),

@@ -5,6 +5,7 @@
 
 use crate::shell::Shell;
 use crate::shell::output::Output;
+use crate::tools::parts::Machines;
 use crate::words::clipped;
 use crate::workspace::hosts::resolve_nodes;
 use vitrine_machine::processes::{self, Event, ProcessError, ProcessTable, Processes, PsFormat, Selector};
@@ -20,7 +21,7 @@ impl ProcessTable for Shell {
     fn select(&mut self, selector: &Selector<'_>) -> Run<Vec<NodeId>> {
         // The other options depend on the real titles, or on the order in which the real servers started.
         selector.options.only(selector.program, "c f i x s signal")?;
-        Ok(self.nodes_for_unit(selector.text)?)
+        Ok(self.machines().nodes_for_unit(selector.text)?)
     }
 
     fn fail_with(&mut self, error: &ProcessError<'_>) -> Run {
@@ -47,7 +48,7 @@ impl ProcessTable for Shell {
     }
 }
 
-impl Shell {
+impl Machines<'_> {
     /// Returns the nodes that a systemd unit or a pkill pattern refers to.
     pub(in crate::tools) fn nodes_for_unit(&self, text: &str) -> Result<Vec<NodeId>, String> {
         let is_redis = ["redis", "valkey", "sentinel", ":"].iter().any(|word| text.contains(word))
@@ -58,7 +59,9 @@ impl Shell {
         }
         resolve_nodes(&self.rehearsal.world, self.scope.place.as_ref(), text)
     }
+}
 
+impl Shell {
     /// Runs `ps` on the current machine. Outside any, it lists all servers.
     pub(in crate::tools) fn ps(&mut self, args: &[String]) -> Run {
         let format = PsFormat::parse(args)?;

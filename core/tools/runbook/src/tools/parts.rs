@@ -1,0 +1,146 @@
+//! The parts of a `Shell` that the tools work with, and the state that each borrows.
+//!
+//! A part lives for one call, as in `shell.disks().remove_data(node)`. It can reach only its own fields and the
+//! smaller parts that those make up, and it cannot run a command. Its methods are in the modules of the tools.
+
+use crate::rehearsal::Rehearsal;
+use crate::shell::{Scope, Shell};
+use crate::workspace::files::{FileContent, Files};
+use crate::workspace::hosts::Place;
+use crate::workspace::kernels::Kernels;
+use crate::workspace::location::FileKey;
+use vitrine_collections::OrdMap;
+use vitrine_shell::State;
+
+impl Shell {
+    pub fn machines(&self) -> Machines<'_> {
+        Machines { rehearsal: &self.rehearsal, scope: &self.state.scope }
+    }
+
+    pub fn paths(&self) -> Paths<'_> {
+        Paths { rehearsal: &self.rehearsal, files: &self.files, scope: &self.state.scope }
+    }
+
+    pub fn kernel(&mut self) -> Kernel<'_> {
+        Kernel {
+            rehearsal: &mut self.rehearsal,
+            kernels: &mut self.kernels,
+            created: &mut self.files.created,
+            scope: &self.state.scope,
+        }
+    }
+
+    pub fn disks(&mut self) -> Disks<'_> {
+        Disks {
+            rehearsal: &mut self.rehearsal,
+            files: &mut self.files,
+            kernels: &mut self.kernels,
+            scope: &self.state.scope,
+        }
+    }
+
+    pub fn file_programs(&mut self) -> FilePrograms<'_> {
+        FilePrograms {
+            rehearsal: &mut self.rehearsal,
+            files: &mut self.files,
+            kernels: &mut self.kernels,
+            state: &mut self.state,
+        }
+    }
+}
+
+/// Finds the machines, containers and nodes that names mean from where the script runs.
+pub struct Machines<'a> {
+    pub(super) rehearsal: &'a Rehearsal,
+    pub(super) scope: &'a Scope,
+}
+
+/// Resolves paths to the files of servers and of the script, and reads them.
+pub struct Paths<'a> {
+    pub(super) rehearsal: &'a Rehearsal,
+    pub(super) files: &'a Files,
+    pub(super) scope: &'a Scope,
+}
+
+impl Paths<'_> {
+    pub(super) fn machines(&self) -> Machines<'_> {
+        Machines { rehearsal: self.rehearsal, scope: self.scope }
+    }
+}
+
+/// Changes the kernel settings of the servers' hosts.
+pub struct Kernel<'a> {
+    pub(super) rehearsal: &'a mut Rehearsal,
+    pub(super) kernels: &'a mut Kernels,
+    pub(super) created: &'a mut OrdMap<FileKey, FileContent>,
+    pub(super) scope: &'a Scope,
+}
+
+impl Kernel<'_> {
+    pub(super) fn machines(&self) -> Machines<'_> {
+        Machines { rehearsal: self.rehearsal, scope: self.scope }
+    }
+}
+
+/// Writes, copies and removes files, and records that in the journal.
+pub struct Disks<'a> {
+    pub(super) rehearsal: &'a mut Rehearsal,
+    pub(super) files: &'a mut Files,
+    pub(super) kernels: &'a mut Kernels,
+    pub(super) scope: &'a Scope,
+}
+
+impl Disks<'_> {
+    pub(super) fn machines(&self) -> Machines<'_> {
+        Machines { rehearsal: self.rehearsal, scope: self.scope }
+    }
+
+    pub(super) fn paths(&self) -> Paths<'_> {
+        Paths { rehearsal: self.rehearsal, files: self.files, scope: self.scope }
+    }
+
+    pub(super) fn kernel(&mut self) -> Kernel<'_> {
+        Kernel {
+            rehearsal: self.rehearsal,
+            kernels: self.kernels,
+            created: &mut self.files.created,
+            scope: self.scope,
+        }
+    }
+}
+
+/// Runs the file commands that also use the script's input or output.
+pub struct FilePrograms<'a> {
+    pub(super) rehearsal: &'a mut Rehearsal,
+    pub(super) files: &'a mut Files,
+    pub(super) kernels: &'a mut Kernels,
+    pub(super) state: &'a mut State<Place>,
+}
+
+impl FilePrograms<'_> {
+    pub(super) fn machines(&self) -> Machines<'_> {
+        Machines { rehearsal: self.rehearsal, scope: &self.state.scope }
+    }
+
+    pub(super) fn paths(&self) -> Paths<'_> {
+        Paths { rehearsal: self.rehearsal, files: self.files, scope: &self.state.scope }
+    }
+
+    pub(super) fn kernel(&mut self) -> Kernel<'_> {
+        Kernel {
+            rehearsal: self.rehearsal,
+            kernels: self.kernels,
+            created: &mut self.files.created,
+            scope: &self.state.scope,
+        }
+    }
+
+    pub(super) fn disks(&mut self) -> Disks<'_> {
+        Disks {
+            rehearsal: self.rehearsal,
+            files: self.files,
+            kernels: self.kernels,
+            scope: &self.state.scope,
+        }
+    }
+}
