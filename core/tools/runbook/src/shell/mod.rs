@@ -121,7 +121,7 @@ pub async fn run(runbook: &Rc<Runbook>, inputs: &Rc<Inputs>, mut rehearsal: Box<
     let is_whole = !shell.rehearsal.coverage.is_cut_short
         && !shell.rehearsal.has_finding(|finding| finding.level == Level::Unchecked);
     if is_whole {
-        shell.report_unused_images();
+        shell.installer().report_unused_images();
     }
 
     // A backup is judged by the copies of data files that are left, and a password rotation by the variables.

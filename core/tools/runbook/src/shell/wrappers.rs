@@ -207,7 +207,7 @@ impl Shell {
 
     /// Returns the current container's image, if its shells are known.
     fn published_image(&self) -> Option<Image<'_>> {
-        self.current_image().map(Image::of).filter(Image::is_published)
+        self.software().current_image().map(Image::of).filter(Image::is_published)
     }
 
     pub(super) fn lacks_bash(&self) -> bool {

@@ -4,9 +4,10 @@
 //! starts Redis 7.2.4. A path without a version is assumed to have the server's previous release, unless it
 //! looks like a second installation. Replacing a program with `cp` or `mv` is refused.
 
-use crate::shell::Shell;
+use crate::tools::parts::{Installer, Software};
 use crate::words::{clipped, file_name};
 use crate::workspace::hosts::has_process;
+use crate::workspace::location::full_path;
 use vitrine_import::release::Release;
 use vitrine_import::word_list::is_in;
 use vitrine_report::NodeId;
@@ -42,12 +43,12 @@ pub(super) fn refuse_replacement(program: &str, sources: &[String], target: &str
     Ok(())
 }
 
-impl Shell {
+impl Software<'_> {
     /// Returns the path of the server program that is being run, unless it is the installed one.
     pub(super) fn other_binary(&self) -> Option<String> {
         let called = &self.upgrades.called;
         let path = if called.contains('/') {
-            self.paths().full_path(called)
+            full_path(&self.scope.folder, called)
         } else {
             let folders = self.scope.variables.get("PATH")?.join(" ");
             let mut earlier_folders = folders.split(':').take_while(|folder| *folder != "/usr/bin");
@@ -62,10 +63,12 @@ impl Shell {
     pub(super) fn called_release(&self) -> Release {
         self.other_binary().and_then(|path| release_in(&path)).unwrap_or_else(|| self.local_release())
     }
+}
 
+impl Installer<'_> {
     /// Installs the release of the server program that is being run on those of `nodes` that are stopped.
     pub(super) fn choose_binary(&mut self, nodes: &[NodeId], name: &str) -> Run<()> {
-        let Some(path) = self.other_binary() else { return self.choose_program(nodes, name) };
+        let Some(path) = self.software().other_binary() else { return self.choose_program(nodes, name) };
         let Some(release) = release_in(&path) else {
             let suggests_other_build = |word: &str| {
                 let number = word.trim_start_matches("redis").trim_start_matches("valkey");
@@ -77,7 +80,7 @@ impl Shell {
                 |path: &str| path.replace(char::is_numeric, "").rsplit_once('/').map(|it| it.0.to_owned());
             let is_second_installation = folder(first) != folder(&path)
                 || self.rehearsal.mentions("systemctl stop")
-                || nodes.iter().any(|&node| self.lacks_package(node, name));
+                || nodes.iter().any(|&node| self.software().lacks_package(node, name));
             let shown = clipped(&path, 1);
             if is_second_installation || path.split(['/', '-', '_', '.']).any(suggests_other_build) {
                 let why = format!("`{shown}` may be another version than the server ran. {RESTART_AS}");
@@ -94,7 +97,7 @@ impl Shell {
 
         for &node in nodes {
             if !has_process(&self.rehearsal.world, node) {
-                let installed = self.installed_release(node);
+                let installed = self.software().installed_release(node);
                 self.upgrades.packaged.entry(node).or_insert(installed);
                 self.install_release(&[node], release)?;
             }

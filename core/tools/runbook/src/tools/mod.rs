@@ -64,7 +64,7 @@ impl Shell {
         self.refuse_for_pods(name, args)?;
         usage::check(name, args)?;
         self.rehearsal.advance(START_US).await?;
-        self.refuse_hidden_effect(name, args)?;
+        self.servers().refuse_hidden_effect(name, args)?;
 
         if let Some(change) = package_change(name, args) {
             return self.change_package(name, args, change).await;
@@ -87,7 +87,7 @@ impl Shell {
 
         match name {
             "redis-cli" | "valkey-cli" if matches!(args, [only] if only == "--version" || only == "-v") => {
-                let release = self.local_release();
+                let release = self.software().local_release();
                 self.print(&format!("{}-cli {}\n", release.product().to_ascii_lowercase(), release.number()))
             }
             "redis-cli" | "valkey-cli" => boxed(|| self.redis_cli(name, args)).await,
@@ -102,7 +102,7 @@ impl Shell {
             "base64" | "openssl" => text::run(self, name, args),
             "systemctl" | "service" => boxed(|| self.systemctl(name, args)).await,
             "redis-server" | "valkey-server" | "redis-sentinel" | "valkey-sentinel" => {
-                self.start_server(name, args).await
+                self.servers().start_server(name, args).await
             }
             "kill" | "pkill" | "killall" => kill(self, name, args),
             "pgrep" | "pidof" => find(self, name, args),

@@ -1,34 +1,52 @@
 //! Simulates package managers such as `apt` and `dnf` in a runbook, and catches system programs that affect a
 //! server in a way that is not simulated.
 //!
-//! `change_package` applies what `script::packages` has parsed: it stops the server, changes its version and
-//! starts it again. `refuse_hidden_effect` catches commands such as `umount` on a data folder, which must not
+//! `begin_package_change` applies what `script::packages` has parsed, before `Shell::change_package` restarts the
+//! servers. `refuse_hidden_effect` catches commands such as `umount` on a data folder, which must not
 //! pass as harmless. A *product* is Redis or Valkey. The *tools* package has redis-cli.
 
-use super::processes::machines::Until;
 use crate::script::packages::{PackageChange, package_change, purges, removes_unnamed};
-use crate::shell::Shell;
+use crate::shell::output;
+use crate::tools::parts::{Installer, Servers, Software};
 use crate::words::clipped;
-use crate::workspace::hosts::{Place, has_process};
+use crate::workspace::hosts::Place;
 use crate::workspace::upgrades::Package;
 use vitrine_import::word_list::is_in;
-use vitrine_report::runbook::Topic;
-use vitrine_report::{NodeId, SECOND_US};
+use vitrine_report::NodeId;
 use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
-/// How long systemd waits for a stop before SIGKILL, in microseconds.
-const STOP_US: u64 = 90 * SECOND_US;
 const PURGE_NOT_SIMULATED: &str = "A purge deletes the server's configuration, and with the tools package its data, which is not simulated. Use `remove` without `--purge`, or purge after the other product has started.";
 const NEW_CONF_NOT_SIMULATED: &str = "This replaces the server's configuration with the package's default, which is not simulated. Use `--force-confold`.";
 
-impl Shell {
+impl Software<'_> {
     fn starts_of(&self, node: NodeId) -> u32 {
         self.rehearsal.world.node_entry(node).map_or(0, |entry| entry.starts)
     }
 
-    /// Installs, upgrades or removes the package of a server. Its scripts restart or stop the server.
-    pub(super) async fn change_package(&mut self, name: &str, args: &[String], change: PackageChange) -> Run {
+    /// Returns whether a node's package was removed: that of the product in `name`, or else of its own.
+    pub(super) fn lacks_package(&self, node: NodeId, name: &str) -> bool {
+        let upgrades = &self.upgrades;
+        let runs_valkey = self.installed_release(node).is_valkey;
+        let is_valkey = name.contains("valkey") || (runs_valkey && !name.contains("redis"));
+        // If the node has started since the removal, as by `:restart`, assume that its server was installed
+        // in another way.
+        upgrades.absent.get(&Package { node, is_valkey }).is_some_and(|&starts| {
+            starts == self.starts_of(node)
+                || runs_valkey != is_valkey
+                || upgrades.packaged.contains_key(&node)
+        })
+    }
+}
+
+impl Installer<'_> {
+    /// Returns the nodes whose package a command changes, and records what it removes or installs beside them.
+    pub(super) fn begin_package_change(
+        &mut self,
+        name: &str,
+        args: &[String],
+        change: &PackageChange,
+    ) -> Run<Vec<NodeId>> {
         if change.is_unknown {
             return Err(format!(
                 "It is not known which version this `{name}` installs. Name it, as in `apt install redis-server=6:8.8.0` or `dnf install redis-7.2.4`, or write `:restart NODE as VERSION`."
@@ -46,10 +64,12 @@ impl Shell {
             // The tools may be installed only as a client for a container, or for the other product.
             nodes.retain(|&node| {
                 world.spec(node).container.image.is_none()
-                    && change.release.is_none_or(|it| it.is_valkey == self.installed_release(node).is_valkey)
+                    && change
+                        .release
+                        .is_none_or(|it| it.is_valkey == self.software().installed_release(node).is_valkey)
             });
         }
-        self.track_removals(&mut nodes, &change);
+        self.track_removals(&mut nodes, change);
         if let Some(release) = change.release.filter(|_| !change.migrates) {
             self.leave_other_product(&mut nodes, release, change.removes);
         }
@@ -68,28 +88,7 @@ impl Shell {
                 NEW_CONF_NOT_SIMULATED
             });
         }
-
-        let installed = nodes.clone();
-        let world = &self.rehearsal.world;
-        // An RPM restarts only running servers. Debian's package also starts stopped ones.
-        nodes.retain(|&node| name.starts_with("apt") || has_process(world, node));
-        self.stop(&nodes, vitrine_machine::processes::Grace::Usual(STOP_US)).await?;
-        if change.removes {
-            return Ok(0);
-        }
-
-        let names_version = self.install_package(&installed, change.release)?;
-        if nodes.is_empty() || change.swaps {
-            return Ok(0);
-        }
-        let mut text = format!("`{name}` restarts the server when it upgrades the package.");
-        let mut advice = "";
-        if !names_version {
-            text += " The check assumes an upgrade, and keeps the version.";
-            advice = "To check the new version too, name it, as in `redis-server=6:8.8.0` or `redis-8.8.0`.";
-        }
-        self.rehearsal.assume(Topic::Process, text, advice);
-        self.start(&nodes, Until::Loaded).await
+        Ok(nodes)
     }
 
     /// Records which nodes lose or regain their package. An upgrade skips those that remain without it.
@@ -97,7 +96,7 @@ impl Shell {
         nodes.retain(|&node| {
             let is_added = self.rehearsal.world.program_of(node).is_some_and(|it| change.adds.contains(&it));
             let named = change.release.filter(|_| !change.migrates).map(|it| it.is_valkey);
-            let starts = self.starts_of(node);
+            let starts = self.software().starts_of(node);
             for is_valkey in [false, true].into_iter().filter(|&it| named.is_none_or(|named| named == it)) {
                 if change.removes {
                     self.upgrades.absent.insert(Package { node, is_valkey }, starts);
@@ -105,33 +104,27 @@ impl Shell {
                     self.upgrades.absent.remove(&Package { node, is_valkey });
                 }
             }
-            change.removes || is_added || !self.lacks_package(node, "")
+            change.removes || is_added || !self.software().lacks_package(node, "")
         });
     }
+}
 
-    /// Returns whether a node's package was removed: that of the product in `name`, or else of its own.
-    pub(super) fn lacks_package(&self, node: NodeId, name: &str) -> bool {
-        let upgrades = &self.upgrades;
-        let runs_valkey = self.installed_release(node).is_valkey;
-        let is_valkey = name.contains("valkey") || (runs_valkey && !name.contains("redis"));
-        // If the node has started since the removal, as by `:restart`, assume that its server was installed
-        // in another way.
-        upgrades.absent.get(&Package { node, is_valkey }).is_some_and(|&starts| {
-            starts == self.starts_of(node)
-                || runs_valkey != is_valkey
-                || upgrades.packaged.contains_key(&node)
-        })
-    }
-
+impl Servers<'_> {
     /// Fails the start of a unit or a program whose package was removed.
     pub(super) fn fail_if_removed(&mut self, nodes: &[NodeId], name: &str, status: i32) -> Option<Run> {
-        let node = *nodes.iter().find(|&&node| self.lacks_package(node, name))?;
+        let node = *nodes.iter().find(|&&node| self.software().lacks_package(node, name))?;
         let text = format!(
             "`{}` cannot start on {}, because its package was removed.",
             clipped(name, 1),
             self.rehearsal.name(node)
         );
-        Some(self.fail(text, "Install the package first. For a server that is installed another way, write `:restart NODE as VERSION`.", status))
+        Some(output::fail(
+            self.state,
+            self.rehearsal,
+            text,
+            "Install the package first. For a server that is installed another way, write `:restart NODE as VERSION`.",
+            status,
+        ))
     }
 
     /// Refuses a program that usually leaves the servers alone, if these arguments affect one in a way that is not simulated.
@@ -155,7 +148,8 @@ impl Shell {
         };
 
         // Once the server's package is gone, `autopurge` also purges the tools.
-        let lacks_package = |place: Place| place.nodes.iter().any(|&node| self.lacks_package(node, ""));
+        let lacks_package =
+            |place: Place| place.nodes.iter().any(|&node| self.software().lacks_package(node, ""));
         if name.starts_with("apt")
             && purges(args)
             && removes_unnamed(args)

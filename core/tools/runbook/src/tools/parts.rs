@@ -9,6 +9,7 @@ use crate::workspace::files::{FileContent, Files};
 use crate::workspace::hosts::Place;
 use crate::workspace::kernels::Kernels;
 use crate::workspace::location::FileKey;
+use crate::workspace::upgrades::Upgrades;
 use vitrine_collections::OrdMap;
 use vitrine_shell::State;
 
@@ -21,6 +22,19 @@ impl Shell {
         Paths { rehearsal: &self.rehearsal, files: &self.files, scope: &self.state.scope }
     }
 
+    pub fn software(&self) -> Software<'_> {
+        Software { rehearsal: &self.rehearsal, upgrades: &self.upgrades, scope: &self.state.scope }
+    }
+
+    pub fn project(&self) -> Project<'_> {
+        Project {
+            rehearsal: &self.rehearsal,
+            files: &self.files,
+            upgrades: &self.upgrades,
+            state: &self.state,
+        }
+    }
+
     pub fn kernel(&mut self) -> Kernel<'_> {
         Kernel {
             rehearsal: &mut self.rehearsal,
@@ -28,6 +42,10 @@ impl Shell {
             created: &mut self.files.created,
             scope: &self.state.scope,
         }
+    }
+
+    pub fn installer(&mut self) -> Installer<'_> {
+        Installer { rehearsal: &mut self.rehearsal, upgrades: &mut self.upgrades, scope: &self.state.scope }
     }
 
     pub fn disks(&mut self) -> Disks<'_> {
@@ -44,6 +62,16 @@ impl Shell {
             rehearsal: &mut self.rehearsal,
             files: &mut self.files,
             kernels: &mut self.kernels,
+            state: &mut self.state,
+        }
+    }
+
+    pub fn servers(&mut self) -> Servers<'_> {
+        Servers {
+            rehearsal: &mut self.rehearsal,
+            files: &mut self.files,
+            kernels: &mut self.kernels,
+            upgrades: &mut self.upgrades,
             state: &mut self.state,
         }
     }
@@ -68,6 +96,33 @@ impl Paths<'_> {
     }
 }
 
+/// Looks up the releases and images of the servers and their clients.
+pub struct Software<'a> {
+    pub(super) rehearsal: &'a Rehearsal,
+    pub(super) upgrades: &'a Upgrades,
+    pub(super) scope: &'a Scope,
+}
+
+impl Software<'_> {
+    pub(super) fn machines(&self) -> Machines<'_> {
+        Machines { rehearsal: self.rehearsal, scope: self.scope }
+    }
+}
+
+/// Reads the opened Compose project, with the script's current variables.
+pub struct Project<'a> {
+    pub(super) rehearsal: &'a Rehearsal,
+    pub(super) files: &'a Files,
+    pub(super) upgrades: &'a Upgrades,
+    pub(super) state: &'a State<Place>,
+}
+
+impl Project<'_> {
+    pub(super) fn paths(&self) -> Paths<'_> {
+        Paths { rehearsal: self.rehearsal, files: self.files, scope: &self.state.scope }
+    }
+}
+
 /// Changes the kernel settings of the servers' hosts.
 pub struct Kernel<'a> {
     pub(super) rehearsal: &'a mut Rehearsal,
@@ -79,6 +134,23 @@ pub struct Kernel<'a> {
 impl Kernel<'_> {
     pub(super) fn machines(&self) -> Machines<'_> {
         Machines { rehearsal: self.rehearsal, scope: self.scope }
+    }
+}
+
+/// Installs the releases that the servers start as.
+pub struct Installer<'a> {
+    pub(super) rehearsal: &'a mut Rehearsal,
+    pub(super) upgrades: &'a mut Upgrades,
+    pub(super) scope: &'a Scope,
+}
+
+impl Installer<'_> {
+    pub(super) fn machines(&self) -> Machines<'_> {
+        Machines { rehearsal: self.rehearsal, scope: self.scope }
+    }
+
+    pub(super) fn software(&self) -> Software<'_> {
+        Software { rehearsal: self.rehearsal, upgrades: self.upgrades, scope: self.scope }
     }
 }
 
@@ -133,6 +205,55 @@ impl FilePrograms<'_> {
             created: &mut self.files.created,
             scope: &self.state.scope,
         }
+    }
+
+    pub(super) fn disks(&mut self) -> Disks<'_> {
+        Disks {
+            rehearsal: self.rehearsal,
+            files: self.files,
+            kernels: self.kernels,
+            scope: &self.state.scope,
+        }
+    }
+}
+
+/// Creates and starts servers. To stop one, the shared programs need the whole shell.
+pub struct Servers<'a> {
+    pub(super) rehearsal: &'a mut Rehearsal,
+    pub(super) files: &'a mut Files,
+    pub(super) kernels: &'a mut Kernels,
+    pub(super) upgrades: &'a mut Upgrades,
+    pub(super) state: &'a mut State<Place>,
+}
+
+impl Servers<'_> {
+    pub(super) fn machines(&self) -> Machines<'_> {
+        Machines { rehearsal: self.rehearsal, scope: &self.state.scope }
+    }
+
+    pub(super) fn paths(&self) -> Paths<'_> {
+        Paths { rehearsal: self.rehearsal, files: self.files, scope: &self.state.scope }
+    }
+
+    pub(super) fn software(&self) -> Software<'_> {
+        Software { rehearsal: self.rehearsal, upgrades: self.upgrades, scope: &self.state.scope }
+    }
+
+    pub(super) fn project(&self) -> Project<'_> {
+        Project { rehearsal: self.rehearsal, files: self.files, upgrades: self.upgrades, state: self.state }
+    }
+
+    pub(super) fn kernel(&mut self) -> Kernel<'_> {
+        Kernel {
+            rehearsal: self.rehearsal,
+            kernels: self.kernels,
+            created: &mut self.files.created,
+            scope: &self.state.scope,
+        }
+    }
+
+    pub(super) fn installer(&mut self) -> Installer<'_> {
+        Installer { rehearsal: self.rehearsal, upgrades: self.upgrades, scope: &self.state.scope }
     }
 
     pub(super) fn disks(&mut self) -> Disks<'_> {

@@ -13,10 +13,11 @@ use crate::shell::{Scope, Shell};
 use crate::tools::parts::Machines;
 use crate::workspace::hosts::{Place, is_loopback, unknown_machine};
 use vitrine_core::sim::Life;
-use vitrine_machine::processes::{Grace, Sender};
+use vitrine_machine::processes::{Grace, Sender, send_signal, stop};
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId, SECOND_US};
 use vitrine_shell::options::Options;
+use vitrine_shell::programs::signal::Signal;
 use vitrine_shell::streams::Reader;
 use vitrine_shell::{Run, boxed, placeholder_in};
 
@@ -226,11 +227,11 @@ impl Shell {
         for pod in pods {
             let nodes = Place::container(&self.rehearsal, pod)?.nodes;
             if options.has("force") {
-                self.send_signal(&nodes, "KILL", Sender::Supervisor)?;
+                send_signal(self, &nodes, Signal::Kill, Sender::Supervisor)?;
             } else {
-                self.stop(&nodes, Grace::of(options.number("grace-period")?, POD_STOP_US)).await?;
+                stop(self, &nodes, Grace::of(options.number("grace-period")?, POD_STOP_US)).await?;
             }
-            self.start(&nodes, Until::Started).await?;
+            self.servers().start(&nodes, Until::Started).await?;
             self.rehearsal
                 .record_output("The pod restarts immediately here, with its disk and its address. Open your manifest to simulate pods.", 1);
         }

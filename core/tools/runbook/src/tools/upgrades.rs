@@ -15,9 +15,8 @@
 //!   `/opt/redis-7.2`. `binaries.rs` fills it. Starting the usual program again restores that release.
 
 use super::binaries::RESTART_AS;
-use super::docker::volumes::AnonymousVolumes;
 use crate::findings::NODE_NAMES;
-use crate::shell::Shell;
+use crate::tools::parts::{Installer, Software};
 use crate::words::clipped;
 use crate::workspace::hosts::has_process;
 use crate::workspace::upgrades::ImageEdit;
@@ -26,7 +25,6 @@ use vitrine_core::sim::stored;
 use vitrine_core::version::{Behavior, Version};
 use vitrine_import::release::{Release, image_of};
 use vitrine_kubernetes::image::Image;
-use vitrine_machine::processes::Grace;
 use vitrine_report::runbook::{Finding, Topic};
 use vitrine_report::{Level, NodeId};
 use vitrine_shell::Run;
@@ -41,17 +39,9 @@ fn is_missing_from_docker_hub(Image { owner, name, .. }: Image<'_>) -> bool {
     }
 }
 
-impl Shell {
-    /// Makes the check incomplete if a release's series does not exist.
-    fn check_series(&mut self, release: Release) {
-        if release.was_skipped() {
-            self.rehearsal
-                .mark_unchecked(&format!("{release} was never released. Name a version that exists."));
-        }
-    }
-
+impl<'a> Software<'a> {
     /// Returns the image of the container that commands run in, if that is known.
-    pub fn current_image(&self) -> Option<&str> {
+    pub fn current_image(&self) -> Option<&'a str> {
         if let Some(image) = &self.upgrades.client_image {
             return Some(image);
         }
@@ -63,7 +53,7 @@ impl Shell {
     }
 
     /// Returns the image that a node's container was created from, if a file or a command has named it.
-    fn named_image(&self, node: NodeId) -> Option<&str> {
+    fn named_image(&self, node: NodeId) -> Option<&'a str> {
         let edited = self.upgrades.applied.get(&node);
         let edited = edited.filter(|_| !self.rehearsal.containers.created.contains_key(&node));
         edited.or(self.rehearsal.container(node).image.as_ref()).map(String::as_str)
@@ -71,7 +61,7 @@ impl Shell {
 
     /// Returns the image that Docker shows for a node. After `:restart NODE as VERSION`, it is that version's.
     pub(super) fn image_of_container(&self, node: NodeId) -> Option<String> {
-        let run = &self.rehearsal;
+        let run = self.rehearsal;
         let version = run.world.version_of(&run.name(node))?;
         let first = run.journal.baseline.as_ref().and_then(|it| it.releases.get(&node));
         let is_current = |image: &&str| {
@@ -79,21 +69,6 @@ impl Shell {
                 || Release::of_image(image).is_some_and(|it| it.version() == version)
         };
         Some(self.named_image(node).filter(is_current).map_or_else(|| image_of(version), str::to_owned))
-    }
-
-    /// Makes the check incomplete if an image cannot be pulled. The `old` image may be a local one.
-    pub(in crate::tools) fn check_image(&mut self, old: &str, image: &str, release: Release) {
-        let old = Image::of(old);
-        let new = Image::of(image);
-        if is_missing_from_docker_hub(new) && (new.owner, new.name) != (old.owner, old.name) {
-            let name = format!("{}/{}", new.owner, new.name);
-            let name = name.trim_start_matches("docker.io/library").trim_start_matches('/');
-            self.rehearsal.mark_unchecked(&format!(
-                "Docker Hub has no image `{}`. Write its full name, such as `valkey/valkey` or `redis`.",
-                clipped(name, 1)
-            ));
-        }
-        self.check_series(release);
     }
 
     /// Returns the version that a node would start as.
@@ -116,11 +91,49 @@ impl Shell {
         self.installed_release(self.scope.place.as_ref().map_or(0, |place| place.nodes[0]))
     }
 
+    /// Returns whether the runbook names both products' servers. If it names only one, it is taken to mean the
+    /// servers of the user's setup, whichever product they run.
+    fn changes_product(&self) -> bool {
+        let mentions = |product: &str| {
+            self.rehearsal.mentions(&format!("{product}-server"))
+                || self.upgrades.uninstalled.contains(product)
+                || ["stop", "start", "--now"]
+                    .iter()
+                    .any(|verb| self.rehearsal.mentions(&format!("{verb} {product}")))
+        };
+        mentions("redis") && mentions("valkey")
+    }
+}
+
+impl Installer<'_> {
+    /// Makes the check incomplete if a release's series does not exist.
+    fn check_series(&mut self, release: Release) {
+        if release.was_skipped() {
+            self.rehearsal
+                .mark_unchecked(&format!("{release} was never released. Name a version that exists."));
+        }
+    }
+
+    /// Makes the check incomplete if an image cannot be pulled. The `old` image may be a local one.
+    pub(in crate::tools) fn check_image(&mut self, old: &str, image: &str, release: Release) {
+        let old = Image::of(old);
+        let new = Image::of(image);
+        if is_missing_from_docker_hub(new) && (new.owner, new.name) != (old.owner, old.name) {
+            let name = format!("{}/{}", new.owner, new.name);
+            let name = name.trim_start_matches("docker.io/library").trim_start_matches('/');
+            self.rehearsal.mark_unchecked(&format!(
+                "Docker Hub has no image `{}`. Write its full name, such as `valkey/valkey` or `redis`.",
+                clipped(name, 1)
+            ));
+        }
+        self.check_series(release);
+    }
+
     /// Makes a node start as this release from now on, with the files that it has.
     fn install(&mut self, node: NodeId, release: Release) -> Run<()> {
-        let old = self.installed_release(node);
+        let old = self.software().installed_release(node);
         let version = self.rehearsal.change_release(node, old, release);
-        if self.installed(node) == version {
+        if self.software().installed(node) == version {
             return Ok(());
         }
 
@@ -154,25 +167,14 @@ impl Shell {
         nodes.iter().try_for_each(|&node| self.install(node, release))
     }
 
-    /// Returns whether the runbook names both products' servers. If it names only one, it is taken to mean the
-    /// servers of the user's setup, whichever product they run.
-    fn changes_product(&self) -> bool {
-        let mentions = |product: &str| {
-            self.rehearsal.mentions(&format!("{product}-server"))
-                || self.upgrades.uninstalled.contains(product)
-                || ["stop", "start", "--now"]
-                    .iter()
-                    .any(|verb| self.rehearsal.mentions(&format!("{verb} {product}")))
-        };
-        mentions("redis") && mentions("valkey")
-    }
-
     /// Drops from `nodes` those that run another product than the package's `release`: a Valkey package does
     /// not affect a running Redis. The package is recorded in `beside` for them, unless the command `removes`
     /// (uninstalls) it.
     pub(super) fn leave_other_product(&mut self, nodes: &mut Vec<NodeId>, release: Release, removes: bool) {
         for node in std::mem::take(nodes) {
-            if !self.changes_product() || self.installed_release(node).is_valkey == release.is_valkey {
+            if !self.software().changes_product()
+                || self.software().installed_release(node).is_valkey == release.is_valkey
+            {
                 nodes.push(node);
             } else if !removes {
                 self.upgrades.beside.insert(node, release);
@@ -185,7 +187,7 @@ impl Shell {
     pub(super) fn install_package(&mut self, nodes: &[NodeId], release: Option<Release>) -> Run<bool> {
         // The new package replaces the one that these nodes would have returned to.
         self.upgrades.packaged.retain(|node, _| !nodes.contains(node));
-        let is_redis = |node: &NodeId| !self.installed_release(*node).is_valkey;
+        let is_redis = |node: &NodeId| !self.software().installed_release(*node).is_valkey;
         match release.filter(|it| it.major.is_some() || (it.is_valkey && nodes.iter().any(is_redis))) {
             Some(release) => {
                 self.check_series(release);
@@ -206,9 +208,9 @@ impl Shell {
             if let Some(release) = self.upgrades.packaged.remove(&node) {
                 self.install(node, release)?;
             }
-            let old_version = self.installed(node);
-            let runs_valkey = self.installed_release(node).is_valkey;
-            if runs_valkey == wants_valkey || !self.changes_product() {
+            let old_version = self.software().installed(node);
+            let runs_valkey = self.software().installed_release(node).is_valkey;
+            if runs_valkey == wants_valkey || !self.software().changes_product() {
                 continue;
             }
             // Switch to the product in `beside`. Without one, assume the newest Valkey (an empty version).
@@ -237,30 +239,10 @@ impl Shell {
         Ok(())
     }
 
-    /// Stops the containers that `docker compose up` recreates because their image has changed.
-    pub(super) async fn use_edited_image(&mut self, nodes: &[NodeId], grace: Grace) -> Run<()> {
-        let outdated: Vec<(NodeId, Release)> = nodes
-            .iter()
-            .filter_map(|node| Some((*node, self.upgrades.outdated.remove(node)?.release)))
-            .collect();
-        if !outdated.is_empty() {
-            let nodes: Vec<NodeId> = outdated.iter().map(|it| it.0).collect();
-            self.stop(&nodes, grace).await?;
-            self.disks().discard_containers(&nodes, AnonymousVolumes::Kept)?;
-        }
-        for (node, _) in &outdated {
-            if let Some(image) = self.upgrades.images.get(node).cloned() {
-                self.compare_images(*node, &image);
-                self.upgrades.applied.insert(*node, image);
-            }
-        }
-        outdated.into_iter().try_for_each(|(node, release)| self.install_release(&[node], release))
-    }
-
     /// After the last line, warns of edited images that no container was created from.
     pub fn report_unused_images(&mut self) {
         for (node, ImageEdit { release, line }) in std::mem::take(&mut self.upgrades.outdated) {
-            let own = self.installed_release(node);
+            let own = self.software().installed_release(node);
             if (own.is_valkey, own.number()) != (release.is_valkey, release.number()) {
                 let text = format!("The new image was never applied to {NODE_NAMES}.");
                 let advice =

@@ -4,13 +4,16 @@
 //! The *product*, Redis or Valkey, decides whether `VALKEYCLI_AUTH` and options such as `--cluster-replica`
 //! work. If a line depends on that and the product is unknown, the check is incomplete.
 
-use crate::shell::Shell;
+use crate::rehearsal::Rehearsal;
+use crate::shell::output;
+use crate::tools::parts::Software;
+use crate::workspace::hosts::Place;
 use vitrine_core::version::Version;
 use vitrine_import::release::{Release, is_valkey};
 use vitrine_report::runbook::Topic;
 use vitrine_report::{NodeId, node_ids};
-use vitrine_shell::Run;
 use vitrine_shell::programs::redis::Refusal;
+use vitrine_shell::{Run, State};
 
 /// valkey-cli's aliases, each with the option of redis-cli.
 const ALIASES: [(&str, &str); 5] = [
@@ -34,6 +37,51 @@ impl Product {
     pub(in crate::tools) fn of(version: Version) -> Product {
         if is_valkey(version) { Product::Valkey } else { Product::Redis }
     }
+
+    /// Replaces valkey-cli's options with those of the simulated redis-cli. Returns the status if the client rejects one.
+    pub(in crate::tools) fn translate_valkey_options(
+        self,
+        state: &mut State<Place>,
+        rehearsal: &mut Rehearsal,
+        program: &str,
+        args: &mut [String],
+    ) -> Run<Option<i32>> {
+        for arg in args {
+            let option = ALIASES.iter().find(|it| it.0 == arg.as_str()).map(|it| it.1);
+            if option.is_none() && arg.as_str() != ATOMIC {
+                continue;
+            }
+            match (self, option) {
+                (Product::Redis, _) => {
+                    let text = Refusal::Unknown(arg.clone()).to_string();
+                    let instead = option.map_or("Remove it".into(), |it| format!("Write `{it}`"));
+                    return output::fail(
+                        state,
+                        rehearsal,
+                        text,
+                        &format!("Only Valkey's client has this option. {instead}."),
+                        1,
+                    )
+                    .map(Some);
+                }
+                (_, None) => {
+                    return Err(format!("`{ATOMIC}` is not simulated. Send `CLUSTER MIGRATESLOTS`, or remove the option to move the slots key by key.").into());
+                }
+                (Product::Unknown, Some(option)) => return Err(unknown_client(arg, option).into()),
+                (Product::Valkey, Some(option)) => {
+                    if program != "valkey-cli" {
+                        rehearsal.assume(
+                            Topic::Script,
+                            "The check assumes that `redis-cli` is Valkey's link to valkey-cli here.",
+                            "",
+                        );
+                    }
+                    *arg = option.into();
+                }
+            }
+        }
+        Ok(None)
+    }
 }
 
 pub(in crate::tools) fn unknown_client(what: &str, instead: &str) -> String {
@@ -42,7 +90,7 @@ pub(in crate::tools) fn unknown_client(what: &str, instead: &str) -> String {
     )
 }
 
-impl Shell {
+impl Software<'_> {
     /// Returns whose client runs under a name on the current machine.
     pub(in crate::tools) fn client_product(&self, program: &str) -> Product {
         if let Some(image) = &self.upgrades.client_image {
@@ -81,43 +129,5 @@ impl Shell {
             self.scope.place.as_ref().filter(|it| it.pod.is_none() && self.upgrades.client_image.is_none());
         // `:restart NODE as VERSION` upgrades a container without naming an image.
         Some(place.map_or(release, |it| self.installed_release(it.nodes[0])))
-    }
-
-    /// Replaces valkey-cli's options with those of the simulated redis-cli. Returns the status if the client rejects one.
-    pub(in crate::tools) fn translate_valkey_options(
-        &mut self,
-        program: &str,
-        args: &mut [String],
-    ) -> Run<Option<i32>> {
-        for arg in args {
-            let option = ALIASES.iter().find(|it| it.0 == arg.as_str()).map(|it| it.1);
-            if option.is_none() && arg.as_str() != ATOMIC {
-                continue;
-            }
-            match (self.client_product(program), option) {
-                (Product::Redis, _) => {
-                    let text = Refusal::Unknown(arg.clone()).to_string();
-                    let instead = option.map_or("Remove it".into(), |it| format!("Write `{it}`"));
-                    return self
-                        .fail(text, &format!("Only Valkey's client has this option. {instead}."), 1)
-                        .map(Some);
-                }
-                (_, None) => {
-                    return Err(format!("`{ATOMIC}` is not simulated. Send `CLUSTER MIGRATESLOTS`, or remove the option to move the slots key by key.").into());
-                }
-                (Product::Unknown, Some(option)) => return Err(unknown_client(arg, option).into()),
-                (Product::Valkey, Some(option)) => {
-                    if program != "valkey-cli" {
-                        self.rehearsal.assume(
-                            Topic::Script,
-                            "The check assumes that `redis-cli` is Valkey's link to valkey-cli here.",
-                            "",
-                        );
-                    }
-                    *arg = option.into();
-                }
-            }
-        }
-        Ok(None)
     }
 }

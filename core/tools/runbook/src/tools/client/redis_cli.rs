@@ -96,12 +96,16 @@ impl Client for Call<'_> {
     fn has(&self, feature: Feature) -> Run<bool> {
         let (valkey_form, redis_form) = match feature {
             Feature::Since(since) => {
-                return Ok(self.shell.client_release().is_none_or(|it| it.is_valkey || it.series() >= since));
+                return Ok(self
+                    .shell
+                    .software()
+                    .client_release()
+                    .is_none_or(|it| it.is_valkey || it.series() >= since));
             }
             Feature::ValkeyUri => ("valkey://", "redis://"),
             Feature::ValkeyPassword => ("VALKEYCLI_AUTH", "REDISCLI_AUTH"),
         };
-        match self.shell.client_product(self.program) {
+        match self.shell.software().client_product(self.program) {
             Product::Unknown if self.program != "valkey-cli" => {
                 Err(unknown_client(valkey_form, redis_form).into())
             }
@@ -137,7 +141,13 @@ impl Client for Call<'_> {
 
     async fn open(&mut self, options: &mut Invocation) -> Run<Option<i32>> {
         let shell = &mut *self.shell;
-        if let Some(status) = shell.translate_valkey_options(self.program, &mut options.manager)? {
+        let product = shell.software().client_product(self.program);
+        if let Some(status) = product.translate_valkey_options(
+            &mut shell.state,
+            &mut shell.rehearsal,
+            self.program,
+            &mut options.manager,
+        )? {
             return Ok(Some(status));
         }
         if options.uses_tls {

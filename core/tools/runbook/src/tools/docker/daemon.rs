@@ -3,7 +3,8 @@
 //! This file decides which commands the check allows, and which of Docker's errors are findings. It refuses
 //! whatever it cannot follow, because ignoring that could give a wrong verdict.
 
-use super::helpers::idle_helper;
+use super::helpers::{idle_helper, is_simulated};
+use super::run::release_of;
 use super::volumes::{AnonymousVolumes, UNKNOWN_MOUNTS};
 use crate::shell::output::Output;
 use crate::shell::{Scope, Shell};
@@ -17,7 +18,7 @@ use vitrine_machine::docker::{
     self, Attachment, CommandLine, Containers, Daemon, Definition, Description, DockerError, Frontend,
     Outcome, Status, host_path,
 };
-use vitrine_machine::processes::{Grace, Sender, send_signal};
+use vitrine_machine::processes::{Grace, Sender, send_signal, stop};
 use vitrine_report::NodeId;
 use vitrine_shell::options::Options;
 use vitrine_shell::programs::signal::Signal;
@@ -51,10 +52,12 @@ impl Shell {
         }
 
         let options = line.options();
-        let other_definitions = self.other_definitions(&line.globals());
+        let other_definitions = self.project().other_definitions(&line.globals());
         match line.verb.as_str() {
-            "up" => self.report_other_definitions(other_definitions),
-            "down" if other_definitions.is_some() => self.report_other_definitions(other_definitions),
+            "up" => self.servers().report_other_definitions(other_definitions),
+            "down" if other_definitions.is_some() => {
+                self.servers().report_other_definitions(other_definitions)
+            }
             "ps" => self.connections.has_listed_containers |= self.output_matters(),
             "logs" if options.only("", "n tail no-color").is_err() => {
                 // The names must still be known.
@@ -82,7 +85,7 @@ impl Shell {
     }
 
     /// Runs a command with the variables, the input and the terminal that `exec` or `run` has asked for.
-    pub(super) async fn attach(
+    async fn attach(
         &mut self,
         mut scope: Scope,
         frontend: Frontend,
@@ -100,6 +103,35 @@ impl Shell {
         let attached = Attached { program: "docker exec", advice, has_input, has_terminal };
         boxed(|| self.run_attached(attached, scope, Remote::Program(command))).await
     }
+
+    async fn docker_run(&mut self, definition: &Definition, attachment: &Attachment) -> Outcome {
+        let Some(release) = release_of(definition).filter(|_| definition.is_detached) else {
+            return Ok(boxed(|| self.run_helper(definition, attachment)).await?);
+        };
+        let Some(node) = self.servers().create_server(definition, release)? else { return Ok(0) };
+        self.servers().start(&[node], Until::Started).await?;
+        let name = self.rehearsal.name(node);
+        Ok(self.servers().print_id(&name)?)
+    }
+
+    async fn run_helper(&mut self, definition: &Definition, attachment: &Attachment) -> Run {
+        let command = definition.words();
+        let mounts = definition.mounts.clone();
+        self.disks().check_volume_names(&mounts);
+        if !is_simulated(&command, &mounts) {
+            return Err("This `docker run` is not simulated. It can start a server with `-d --name NAME`, run `redis-cli -h HOST`, or work on mounted files.".into());
+        }
+
+        let mut scope = Scope::new();
+        scope.place.clone_from(&self.scope.place);
+        self.upgrades.client_image = Some(definition.image.clone());
+        self.rehearsal.containers.helper = Some(mounts);
+        self.rehearsal.containers.helper_is_on_host_network = definition.network == "host";
+        let status = boxed(|| self.attach(scope, Frontend::Docker, attachment, &command)).await;
+        self.upgrades.client_image = None;
+        self.rehearsal.containers.helper = None;
+        status
+    }
 }
 
 /// The runbook's Docker, while it runs one command.
@@ -113,7 +145,7 @@ impl Docker<'_> {
         if self.line.frontend == Frontend::Compose && is_in(CHANGING_VERBS, &self.line.verb) {
             self.shell.machines().require_managed(&nodes)?;
         }
-        Ok(nodes.into_iter().filter_map(|node| self.shell.describe_container(node)).collect())
+        Ok(nodes.into_iter().filter_map(|node| self.shell.software().describe_container(node)).collect())
     }
 
     /// Returns true if the runbook clears the way for a container that it creates later, as in `docker rm -f test;
@@ -279,7 +311,7 @@ impl Containers for Docker<'_> {
 
 impl Daemon for Docker<'_> {
     fn create(&mut self, definition: &Definition) -> Outcome {
-        self.shell.docker_create(definition)
+        self.shell.servers().docker_create(definition)
     }
 
     async fn run(&mut self, definition: &Definition, attachment: &Attachment) -> Outcome {
@@ -302,11 +334,11 @@ impl Daemon for Docker<'_> {
 
     async fn start(&mut self, containers: &[Description]) -> Run {
         // Docker succeeds even if the server exits immediately.
-        self.shell.start(&nodes_of(containers), Until::Started).await.map(|_| 0)
+        self.shell.servers().start(&nodes_of(containers), Until::Started).await.map(|_| 0)
     }
 
     async fn stop(&mut self, containers: &[Description], grace: Grace) -> Run<()> {
-        self.shell.stop(&nodes_of(containers), grace).await
+        stop(self.shell, &nodes_of(containers), grace).await
     }
 
     async fn signal(&mut self, containers: &[Description], signal: Signal) -> Run<()> {

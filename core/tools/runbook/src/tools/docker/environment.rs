@@ -4,9 +4,7 @@
 //! The importer decides what the variables mean. It reads the opened project twice, in the environment that a
 //! container was created in and in the current one, and the two *definitions* are compared.
 
-use super::volumes::AnonymousVolumes;
-use crate::shell::Shell;
-use crate::tools::parts::{Disks, Paths};
+use crate::tools::parts::{Disks, Paths, Project, Servers};
 use crate::words::{clipped, file_name};
 use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::location::Location;
@@ -16,7 +14,6 @@ use vitrine_core::sim::model::{Container, NodeSpec};
 use vitrine_import::incoming::{Definition, Environment, OpenedProject, RedefinitionError};
 use vitrine_import::release::Release;
 use vitrine_import::word_list::is_in;
-use vitrine_machine::processes::Grace;
 use vitrine_report::NodeId;
 use vitrine_report::runbook::Topic;
 use vitrine_shell::Run;
@@ -74,7 +71,7 @@ impl Disks<'_> {
     }
 }
 
-impl Shell {
+impl Project<'_> {
     /// Returns the name of a written file that Compose may take variables from, and that the check cannot follow.
     pub(in crate::tools) fn unknown_env_file(&self) -> Option<String> {
         let originals = self.rehearsal.originals();
@@ -87,7 +84,7 @@ impl Shell {
         // A file is untracked if it has received output that is not simulated.
         let elsewhere = self.files.created.keys().filter(|key| !known.contains(key)).map(|key| &key.path);
         elsewhere
-            .chain(&self.streams.untracked)
+            .chain(&self.state.streams.untracked)
             .map(|path| file_name(path))
             .find(is_env_file)
             .map(str::to_owned)
@@ -106,12 +103,13 @@ impl Shell {
             !is_in(OTHER_VARIABLES, name)
                 || originals.project.as_ref().is_some_and(|it| is_in_env_file(it, name))
         };
-        let names = self.scope.variables.keys().filter(|name| may_be_used(name) && !is_for_script(name));
-        names.filter_map(|name| Some((name.clone(), self.scope.environment(name)?))).collect()
+        let names =
+            self.state.scope.variables.keys().filter(|name| may_be_used(name) && !is_for_script(name));
+        names.filter_map(|name| Some((name.clone(), self.state.scope.environment(name)?))).collect()
     }
 
     /// Returns the current environment, without the exported variables whose earlier values are unknown.
-    fn known_environment(&self, project: &OpenedProject) -> Environment {
+    pub(super) fn known_environment(&self, project: &OpenedProject) -> Environment {
         let mut environment = project.environment.clone();
         for (path, text) in environment.files.iter_mut() {
             let location = self.paths().location(path);
@@ -139,33 +137,8 @@ impl Shell {
         (with_all.is_none() || with_all != project.definitions(&known).ok()).then_some(unknown)
     }
 
-    /// Stops and reconfigures the containers that `docker compose up` recreates because a variable has changed.
-    pub(in crate::tools) async fn use_changed_variables(
-        &mut self,
-        nodes: &[NodeId],
-        grace: Grace,
-    ) -> Run<()> {
-        let originals = self.rehearsal.originals();
-        let Some(project) = &originals.project else { return Ok(()) };
-        let wanted = self.known_environment(project);
-
-        let changed = self.changed_definitions(project, nodes, &wanted)?;
-        for (node, old, new) in &changed {
-            self.require_simulated_change(*node, old, new)?;
-        }
-        self.upgrades.environments.extend(nodes.iter().map(|&node| (node, wanted.clone())));
-        if changed.is_empty() {
-            return Ok(());
-        }
-
-        let recreated = Vec::from_iter(changed.iter().map(|it| it.0));
-        self.stop(&recreated, grace).await?;
-        self.disks().discard_containers(&recreated, AnonymousVolumes::Kept)?;
-        changed.iter().try_for_each(|(node, old, new)| self.redefine(*node, old, new))
-    }
-
     /// Returns the nodes that `wanted` defines differently, each with its old and its new definition.
-    fn changed_definitions(
+    pub(super) fn changed_definitions(
         &self,
         project: &OpenedProject,
         nodes: &[NodeId],
@@ -190,7 +163,7 @@ impl Shell {
     }
 
     /// Refuses a new definition that a simulated node cannot take on.
-    fn require_simulated_change(&self, node: NodeId, old: &NodeSpec, new: &NodeSpec) -> Run<()> {
+    pub(super) fn require_simulated_change(&self, node: NodeId, old: &NodeSpec, new: &NodeSpec) -> Run<()> {
         let name = self.rehearsal.name(node);
         let without_image = |spec: &NodeSpec| Container { image: None, ..spec.container.clone() };
         if without_image(old) != without_image(new) {
@@ -210,9 +183,11 @@ impl Shell {
         }
         Ok(())
     }
+}
 
+impl Servers<'_> {
     /// Gives a stopped node its new settings, and marks a new image for `use_edited_image`.
-    fn redefine(&mut self, node: NodeId, old: &NodeSpec, new: &NodeSpec) -> Run<()> {
+    pub(super) fn redefine(&mut self, node: NodeId, old: &NodeSpec, new: &NodeSpec) -> Run<()> {
         let line = self.rehearsal.line;
         if directives(&old.conf) != directives(&new.conf) {
             self.configure(Some(node), &new.name, new)?;
@@ -228,7 +203,7 @@ impl Shell {
         let release = Release::of_image(image).ok_or(
             "The version of the new image is unknown. Write `:restart NODE as VERSION` for this step.",
         )?;
-        self.check_image(old.container.image.as_deref().unwrap_or_default(), image, release);
+        self.installer().check_image(old.container.image.as_deref().unwrap_or_default(), image, release);
         self.upgrades.outdated.insert(node, ImageEdit { release, line });
         self.upgrades.images.insert(node, image.clone());
         Ok(())

@@ -5,17 +5,14 @@
 
 use crate::programs::{is_program, reaches_servers};
 use crate::rehearsal::Rehearsal;
-use crate::shell::{NAMES_MAX, Scope, Shell};
-use crate::tools::parts::{Machines, Paths};
+use crate::shell::NAMES_MAX;
+use crate::tools::parts::{Machines, Paths, Servers};
 use crate::words::file_name;
 use crate::workspace::location::{HELPER_ROOT, Location};
 use vitrine_core::sim::model::Mount;
 use vitrine_import::word_list::is_in;
 use vitrine_kubernetes::image::is_server_argument;
-use vitrine_machine::docker::{
-    Attachment, Definition, DockerError, Frontend, Outcome, container_operand, host_path, id_of,
-};
-use vitrine_shell::{Run, boxed};
+use vitrine_machine::docker::{Definition, DockerError, Outcome, container_operand, host_path, id_of};
 
 /// Returns the host's path for a path in a helper with these mounts.
 pub(in crate::tools) fn path_on_host(mounts: &[Mount], path: &str) -> String {
@@ -25,7 +22,7 @@ pub(in crate::tools) fn path_on_host(mounts: &[Mount], path: &str) -> String {
 
 /// Returns whether a helper's command does in the interpreter what it would do in its container. That rules
 /// out servers, and programs that would act on the host's processes here.
-fn is_simulated(command: &[String], mounts: &[Mount]) -> bool {
+pub(super) fn is_simulated(command: &[String], mounts: &[Mount]) -> bool {
     let Some(program) = command.first().filter(|it| !is_server_argument(it)) else { return false };
     let words = || command.iter().flat_map(|it| it.split(|c: char| !c.is_alphanumeric() && c != '-'));
     let is_client = |word: &str| is_in("redis-cli valkey-cli", word);
@@ -68,26 +65,7 @@ impl Paths<'_> {
     }
 }
 
-impl Shell {
-    pub(super) async fn run_helper(&mut self, definition: &Definition, attachment: &Attachment) -> Run {
-        let command = definition.words();
-        let mounts = definition.mounts.clone();
-        self.disks().check_volume_names(&mounts);
-        if !is_simulated(&command, &mounts) {
-            return Err("This `docker run` is not simulated. It can start a server with `-d --name NAME`, run `redis-cli -h HOST`, or work on mounted files.".into());
-        }
-
-        let mut scope = Scope::new();
-        scope.place.clone_from(&self.scope.place);
-        self.upgrades.client_image = Some(definition.image.clone());
-        self.rehearsal.containers.helper = Some(mounts);
-        self.rehearsal.containers.helper_is_on_host_network = definition.network == "host";
-        let status = boxed(|| self.attach(scope, Frontend::Docker, attachment, &command)).await;
-        self.upgrades.client_image = None;
-        self.rehearsal.containers.helper = None;
-        status
-    }
-
+impl Servers<'_> {
     pub(super) fn create_idle_helper(&mut self, definition: &Definition) -> Outcome {
         let name = match definition.name.as_str() {
             "" => format!("helper-{}", self.rehearsal.now_us()),

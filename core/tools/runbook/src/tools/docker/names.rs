@@ -2,7 +2,7 @@
 //! containers. Each simulated node is one container.
 
 use crate::shell::Shell;
-use crate::tools::parts::Machines;
+use crate::tools::parts::{Machines, Software};
 use crate::workspace::hosts::{LOCALHOST_HINT, Place, has_process};
 use vitrine_machine::docker::{Description, Frontend, Port, Status, id_of, short_id_of};
 use vitrine_report::NodeId;
@@ -62,27 +62,7 @@ impl Machines<'_> {
     }
 }
 
-impl Shell {
-    /// Fails if a script on the host connects to a container that publishes no port.
-    ///
-    /// Only scripts are refused. Notes that a person follows often leave `docker exec` implicit.
-    pub(in crate::tools) fn require_published_port(&self, host: &str, node: NodeId) -> Result<(), String> {
-        let container = self.rehearsal.container(node);
-        let name = self.rehearsal.name(node);
-        let is_on_host = self.pace == Pace::Script
-            && self.scope.place.is_none()
-            && ["127.0.0.1", "localhost"].contains(&host);
-        let is_unreachable = is_on_host && container.data_dir.is_some() && container.published.is_empty();
-        if is_unreachable && self.rehearsal.stand_in("localhost", LOCALHOST_HINT).is_none() {
-            Err(self.rehearsal.request_input(format!(
-                "{name} publishes no port, so the host cannot reach it at `localhost`. Use `docker exec`. If the script runs in the container, pass `{}`.",
-                self.rehearsal.advise_option("localhost", &name)
-            )))
-        } else {
-            Ok(())
-        }
-    }
-
+impl Software<'_> {
     /// Describes a node's container. Its name is the `container_name`, or else the name that the user has
     /// mapped to the node, or else the node's name.
     pub(super) fn describe_container(&self, node: NodeId) -> Option<Description> {
@@ -109,5 +89,27 @@ impl Shell {
             ports: container.published.iter().filter_map(port).collect(),
             ..plain
         })
+    }
+}
+
+impl Shell {
+    /// Fails if a script on the host connects to a container that publishes no port.
+    ///
+    /// Only scripts are refused. Notes that a person follows often leave `docker exec` implicit.
+    pub(in crate::tools) fn require_published_port(&self, host: &str, node: NodeId) -> Result<(), String> {
+        let container = self.rehearsal.container(node);
+        let name = self.rehearsal.name(node);
+        let is_on_host = self.pace == Pace::Script
+            && self.scope.place.is_none()
+            && ["127.0.0.1", "localhost"].contains(&host);
+        let is_unreachable = is_on_host && container.data_dir.is_some() && container.published.is_empty();
+        if is_unreachable && self.rehearsal.stand_in("localhost", LOCALHOST_HINT).is_none() {
+            Err(self.rehearsal.request_input(format!(
+                "{name} publishes no port, so the host cannot reach it at `localhost`. Use `docker exec`. If the script runs in the container, pass `{}`.",
+                self.rehearsal.advise_option("localhost", &name)
+            )))
+        } else {
+            Ok(())
+        }
     }
 }

@@ -7,9 +7,8 @@
 //! module `helpers` has the containers without a server.
 
 use super::volumes::UNKNOWN_MOUNTS;
-use crate::shell::Shell;
-use crate::shell::output::Output;
-use crate::tools::processes::machines::Until;
+use crate::shell::output::{self, Output};
+use crate::tools::parts::Servers;
 use crate::workspace::hosts::has_process;
 use crate::workspace::localhost::join_network;
 use vitrine_core::sim::machine::{MachineChange, MachinePart};
@@ -17,26 +16,17 @@ use vitrine_core::sim::model::{Container, NodeSpec, Op, Storage};
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::{ProgramKind, stored};
 use vitrine_import::release::Release;
-use vitrine_machine::docker::{Attachment, Definition, DockerError, Outcome, Surroundings, host_path, id_of};
+use vitrine_machine::docker::{Definition, DockerError, Outcome, Surroundings, host_path, id_of};
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId};
-use vitrine_shell::{Run, boxed};
+use vitrine_shell::Run;
 
 /// Returns the release of the server that a container is taken to run. One without a name is a helper.
-fn release_of(definition: &Definition) -> Option<Release> {
+pub(super) fn release_of(definition: &Definition) -> Option<Release> {
     Release::of_image(&definition.image).filter(|_| !definition.name.is_empty())
 }
 
-impl Shell {
-    pub(super) async fn docker_run(&mut self, definition: &Definition, attachment: &Attachment) -> Outcome {
-        let Some(release) = release_of(definition).filter(|_| definition.is_detached) else {
-            return Ok(boxed(|| self.run_helper(definition, attachment)).await?);
-        };
-        let Some(node) = self.create_server(definition, release)? else { return Ok(0) };
-        self.start(&[node], Until::Started).await?;
-        Ok(self.print_id(&self.rehearsal.name(node))?)
-    }
-
+impl Servers<'_> {
     pub(super) fn docker_create(&mut self, definition: &Definition) -> Outcome {
         let Some(release) = release_of(definition) else { return self.create_idle_helper(definition) };
         let Some(node) = self.create_server(definition, release)? else { return Ok(0) };
@@ -45,7 +35,7 @@ impl Shell {
 
     /// Prints the ID of the container with this name.
     pub(super) fn print_id(&mut self, name: &str) -> Run {
-        self.print_reply(&(id_of(name) + "\n"))
+        self.state.print_reply(&(id_of(name) + "\n"))
     }
 
     /// Returns the server that a new container starts.
@@ -59,7 +49,11 @@ impl Shell {
 
     /// Creates a server's container, and returns its node. If the container would exit at once, reports that and
     /// returns `None`.
-    fn create_server(&mut self, definition: &Definition, release: Release) -> Outcome<Option<NodeId>> {
+    pub(super) fn create_server(
+        &mut self,
+        definition: &Definition,
+        release: Release,
+    ) -> Outcome<Option<NodeId>> {
         let name = &definition.name;
         let old_node = if self.machines().is_new_container(name) {
             None
@@ -73,7 +67,11 @@ impl Shell {
             return Err(DockerError::NameInUse(name.clone()).into());
         }
 
-        self.check_image(old_container.image.as_deref().unwrap_or_default(), &definition.image, release);
+        self.installer().check_image(
+            old_container.image.as_deref().unwrap_or_default(),
+            &definition.image,
+            release,
+        );
         let spec = self.server_of(definition)?;
         let new = &spec.container;
         if let Some(why) = &new.start_failure {
@@ -82,7 +80,7 @@ impl Shell {
                     "A configuration file in a volume is not simulated here. Mount it from the host.".into(),
                 );
             }
-            self.fail(why.clone(), "", 0)?;
+            output::fail(self.state, self.rehearsal, why.clone(), "", 0)?;
             return Ok(None);
         }
 
@@ -123,9 +121,9 @@ impl Shell {
         self.rehearsal.containers.ephemeral.remove(&node);
         self.rehearsal.containers.ephemeral.extend(definition.is_ephemeral.then_some(node));
         self.rehearsal.containers.created.insert(node, spec.container);
-        join_network(&mut self.rehearsal, node, Some(&definition.network));
+        join_network(self.rehearsal, node, Some(&definition.network));
         self.rehearsal.containers.removed.remove(&node);
-        self.install_release(&[node], release)?;
+        self.installer().install_release(&[node], release)?;
         Ok(Some(node))
     }
 

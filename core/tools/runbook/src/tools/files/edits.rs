@@ -124,14 +124,14 @@ impl Shell {
                 has_matched = true;
                 let new = image_in(&after);
                 let release = Release::of_image(new).unwrap_or(release);
-                self.check_image(image_in(&before), new, release);
+                self.installer().check_image(image_in(&before), new, release);
                 self.upgrades.outdated.insert(node, ImageEdit { release, line });
                 self.upgrades.images.insert(node, new.to_owned());
             }
         }
 
         if is_assumed {
-            self.check_image(image_in(pattern), image, release);
+            self.installer().check_image(image_in(pattern), image, release);
             self.rehearsal.assume(
                 Topic::Script,
                 format!("The check assumes that this gives every server the image `{}`.", clipped(image, 1)),

@@ -1,12 +1,13 @@
 //! Applies the signals of a runbook to its rehearsal, and reports a server that had to be killed.
 
+use crate::rehearsal::Rehearsal;
 use crate::shell::Shell;
 use crate::words::time;
 use std::ops::Deref;
 use vitrine_core::sim::model::Op;
 use vitrine_core::sim::{Life, World};
 use vitrine_experiment::scale::size;
-use vitrine_machine::processes::{self, Event, Grace, Processes, Sender, has_process};
+use vitrine_machine::processes::{Event, Processes, has_process};
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId};
 use vitrine_shell::Run;
@@ -38,40 +39,30 @@ impl Processes for Shell {
             }
             // The line's changes show what the signal has done.
             Event::Signaled { .. } => {}
-            Event::GraceExpired { node, grace_us } => self.report_killed(node, grace_us),
+            Event::GraceExpired { node, grace_us } => report_killed(&mut self.rehearsal, node, grace_us),
             Event::Finished => self.rehearsal.observe(),
         }
     }
 }
 
-impl Shell {
-    pub(in crate::tools) fn send_signal(&mut self, nodes: &[NodeId], signal: &str, sender: Sender) -> Run {
-        processes::send_signal(self, nodes, signal.parse()?, sender)
-    }
-
-    pub(in crate::tools) async fn stop(&mut self, nodes: &[NodeId], grace: Grace) -> Run<()> {
-        processes::stop(self, nodes, grace).await
-    }
-
-    fn report_killed(&mut self, node: NodeId, grace_us: u64) {
-        let world = &self.rehearsal.world;
-        let is_running = world.node_entry(node).is_some_and(|entry| entry.process == Life::Running);
-        let saves = is_running && world.node_at(node).is_some_and(|it| !it.config().save.is_empty());
-        let save_time = size(world, node)
-            .filter(|_| saves)
-            .map(|view| format!(" Its final save takes about {}.", time(view.estimate.save_us)));
-        let text = format!(
-            "The server did not exit within {}, and was killed.{}",
-            time(grace_us),
-            save_time.unwrap_or_default()
-        );
-        let advice = "Allow more time, with `docker stop -t`, `stop_grace_period` or `TimeoutStopSec`: a server \
-                      saves its data and waits for its replicas before it exits.";
-        let advice = if self.rehearsal.container(node).misses_sigterm {
-            "It is not PID 1 of its container, so it gets no SIGTERM. Start it with `exec`, or send it `SHUTDOWN`."
-        } else {
-            advice
-        };
-        self.rehearsal.add_finding(Level::Warning, Topic::Process, text, advice);
-    }
+fn report_killed(rehearsal: &mut Rehearsal, node: NodeId, grace_us: u64) {
+    let world = &rehearsal.world;
+    let is_running = world.node_entry(node).is_some_and(|entry| entry.process == Life::Running);
+    let saves = is_running && world.node_at(node).is_some_and(|it| !it.config().save.is_empty());
+    let save_time = size(world, node)
+        .filter(|_| saves)
+        .map(|view| format!(" Its final save takes about {}.", time(view.estimate.save_us)));
+    let text = format!(
+        "The server did not exit within {}, and was killed.{}",
+        time(grace_us),
+        save_time.unwrap_or_default()
+    );
+    let advice = "Allow more time, with `docker stop -t`, `stop_grace_period` or `TimeoutStopSec`: a server \
+                  saves its data and waits for its replicas before it exits.";
+    let advice = if rehearsal.container(node).misses_sigterm {
+        "It is not PID 1 of its container, so it gets no SIGTERM. Start it with `exec`, or send it `SHUTDOWN`."
+    } else {
+        advice
+    };
+    rehearsal.add_finding(Level::Warning, Topic::Process, text, advice);
 }

@@ -17,8 +17,8 @@ const NOT_INSTALLED: i32 = 5;
 
 impl Units for Shell {
     async fn start_units(&mut self, command: &UnitCommand<'_>, nodes: &[NodeId]) -> Run {
-        self.choose_program(nodes, &command.units.join(" "))?;
-        self.start(nodes, Until::Loaded).await
+        self.installer().choose_program(nodes, &command.units.join(" "))?;
+        self.servers().start(nodes, Until::Loaded).await
     }
 
     fn run_unmodeled(&mut self, command: &UnitCommand<'_>, nodes: &[NodeId]) -> Run {
@@ -62,7 +62,8 @@ impl Shell {
             };
         }
         if matches!(command.verb, Verb::Start | Verb::Restart)
-            && let Some(failure) = self.fail_if_removed(&nodes, &command.units.join(" "), NOT_INSTALLED)
+            && let Some(failure) =
+                self.servers().fail_if_removed(&nodes, &command.units.join(" "), NOT_INSTALLED)
         {
             return failure;
         }

@@ -1,4 +1,4 @@
-//! Finds the nodes that a runbook's `pkill`, `pgrep` or `ps` means, and reports their failures.
+//! Finds the nodes that a runbook's `pkill` or `pgrep` means, and reports their failures.
 //!
 //! The check does not know the real names and titles of the processes. So it does not match a pattern, but looks
 //! for a port, a node's name or a kind of server in it, as it does for a unit.
@@ -8,9 +8,9 @@ use crate::shell::output::Output;
 use crate::tools::parts::Machines;
 use crate::words::clipped;
 use crate::workspace::hosts::resolve_nodes;
-use vitrine_machine::processes::{self, Event, ProcessError, ProcessTable, Processes, PsFormat, Selector};
+use vitrine_machine::processes::{Event, ProcessError, ProcessTable, Processes, Selector};
 use vitrine_report::runbook::Topic;
-use vitrine_report::{Level, NodeId, node_ids};
+use vitrine_report::{Level, NodeId};
 use vitrine_shell::Run;
 
 /// Substrings of the names of units and programs that are named after Redis but are not servers.
@@ -58,22 +58,5 @@ impl Machines<'_> {
             return Err(format!("`{}` is not a Redis server.", clipped(text, 1)));
         }
         resolve_nodes(&self.rehearsal.world, self.scope.place.as_ref(), text)
-    }
-}
-
-impl Shell {
-    /// Runs `ps` on the current machine. Outside any, it lists all servers.
-    pub(in crate::tools) fn ps(&mut self, args: &[String]) -> Run {
-        let format = PsFormat::parse(args)?;
-        if !format.has_daemons {
-            return Err(
-                "This form of `ps` is not supported here. Write a simpler one, such as `ps aux`.".into()
-            );
-        }
-        let nodes = match &self.scope.place {
-            Some(place) => place.nodes.clone(),
-            None => node_ids(&self.rehearsal.world).collect(),
-        };
-        processes::ps(self, &format, &nodes)
     }
 }
