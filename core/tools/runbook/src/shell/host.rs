@@ -117,7 +117,7 @@ impl Host for Shell {
 
     async fn can_open(&mut self, path: &str) -> Run<bool> {
         match path.strip_prefix("/dev/tcp/").and_then(|address| address.split_once('/')) {
-            Some((host, port)) => self.is_listening(host, port).await,
+            Some((host, port)) => self.network().is_listening(host, port).await,
             None => Ok(true),
         }
     }
@@ -318,7 +318,7 @@ impl Host for Shell {
     }
 
     fn show(&mut self, output: &str) {
-        self.pair_pasted_ids(output);
+        self.sessions().pair_pasted_ids(output);
         self.rehearsal.record_output(&without_colours(output), 6);
     }
 
@@ -373,7 +373,9 @@ impl Shell {
 
         let is_typed_into_redis_cli = self.is_for_redis_cli(args);
         let container = match self.machines().pod_shell() {
-            Some(shell) if !is_typed_into_redis_cli && !self.runs_own_program(&shell, args)? => Some(shell),
+            Some(shell) if !is_typed_into_redis_cli && !self.pods().runs_own_program(&shell, args)? => {
+                Some(shell)
+            }
             _ => None,
         };
 
@@ -387,7 +389,7 @@ impl Shell {
         } else {
             let earlier_reads = self.rehearsal.journal.reads.len();
             let status = boxed(|| self.named_program(file_name(name), rest)).await?;
-            self.diverge_after_reads(earlier_reads).await.map(|()| status)
+            self.sessions().diverge_after_reads(earlier_reads).await.map(|()| status)
         }
     }
 

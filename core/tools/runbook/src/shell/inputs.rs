@@ -304,17 +304,17 @@ impl Shell {
 
         for &node in paths_by_node.keys() {
             let master = self.rehearsal.master_of(node);
-            self.write_marker(master).await?;
+            self.sessions().write_marker(master).await?;
         }
         for (&node, paths) in &paths_by_node {
-            self.save_dump(node).await?;
+            self.sessions().save_dump(node).await?;
             self.disks().supply_backups(node, paths)?;
         }
 
         // The node's own dump must differ too, or a mere restart could look like a restore.
         for &node in paths_by_node.keys() {
-            self.diverge(node).await?;
-            self.save_dump(node).await?;
+            self.sessions().diverge(node).await?;
+            self.sessions().save_dump(node).await?;
         }
         Ok(())
     }

@@ -69,7 +69,7 @@ pub struct Shell {
     pub upgrades: Upgrades,
     pub kubectl: Kubectl,
     /// The virtual time at which `timeout` interrupts the running command.
-    deadline_us: Option<u64>,
+    pub deadline_us: Option<u64>,
     /// The line and the status of a statement with `&` that `wait` has not waited for.
     background: Option<Exit>,
     /// Whether the last program started a server, which keeps running in the background anyway.
@@ -165,7 +165,7 @@ impl Shell {
         // A `--var` can say which simulated node takes the place of a host, or which node a backup came from.
         self.rehearsal.stand_ins.given.clone_from(&self.inputs.variables);
         // Marker keys tell old data from new when a backup or a restore is judged.
-        Box::pin(self.write_markers()).await?;
+        Box::pin(self.sessions().write_markers()).await?;
         // Create the dumps that the runbook expects to exist, as with `--var /backup/monday.rdb=db1`.
         Box::pin(self.make_backups()).await?;
         // The final data, credentials and versions are compared with those of this moment.
@@ -288,7 +288,17 @@ impl Shell {
     pub fn run_read_only(&mut self, name: &str) -> Run {
         output::run_read_only(&mut self.state, &mut self.rehearsal, name)
     }
+
+    /// Returns the time that `timeout` leaves the running command. See [`time_left_us`].
+    pub fn time_left_us(&self) -> u64 {
+        time_left_us(self.deadline_us, &self.rehearsal)
+    }
 }
 
 /// The exit status of a command that `timeout` has interrupted.
 pub const TIMED_OUT: i32 = 124;
+
+/// Returns the time until `timeout` interrupts the running command, in virtual microseconds.
+pub fn time_left_us(deadline_us: Option<u64>, rehearsal: &Rehearsal) -> u64 {
+    deadline_us.map_or(u64::MAX, |deadline| deadline.saturating_sub(rehearsal.now_us()))
+}

@@ -33,11 +33,6 @@ fn export_assignments<'a>(scope: &mut Scope, args: &'a [String]) -> &'a [String]
 }
 
 impl Shell {
-    /// Returns the time until `timeout` interrupts the running command, in virtual microseconds.
-    pub fn time_left_us(&self) -> u64 {
-        self.deadline_us.map_or(u64::MAX, |deadline| deadline.saturating_sub(self.rehearsal.now_us()))
-    }
-
     /// Runs a program in another scope: with different variables, or on another machine.
     pub async fn program_in(&mut self, scope: Scope, args: &[String]) -> Run {
         let caller_scope = std::mem::replace(&mut self.scope, scope);

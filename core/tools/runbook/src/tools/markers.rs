@@ -6,7 +6,7 @@
 //! restore, the marker is changed after the backup: the restore must bring the old value back.
 
 use crate::dataset::MARKER_PREFIX;
-use crate::shell::Shell;
+use crate::tools::parts::Sessions;
 use crate::workspace::connections::Session;
 use vitrine_core::store::slot::key_slot;
 use vitrine_import::login::logins_of;
@@ -18,7 +18,7 @@ use vitrine_shell::Run;
 /// How many numbered key names are tried to find one in a master's slots. This many cover every slot.
 const NAMES_MAX: u32 = 500_000;
 
-impl Shell {
+impl Sessions<'_> {
     /// Sends a command on behalf of the check, so it causes no finding. Tries the operator's login, then the
     /// application's. Returns the first error reply if both fail.
     pub(super) async fn send_own(&mut self, node: NodeId, args: &[String]) -> Run<Option<String>> {

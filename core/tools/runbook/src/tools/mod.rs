@@ -58,10 +58,10 @@ impl Shell {
             return Err(format!("`{name}` is not supported here.{instead}").into());
         }
 
-        if self.kill_forwards(name, args)? {
+        if self.pods().kill_forwards(name, args)? {
             return Ok(0);
         }
-        self.refuse_for_pods(name, args)?;
+        self.pods().refuse_for_pods(name, args)?;
         usage::check(name, args)?;
         self.rehearsal.advance(START_US).await?;
         self.servers().refuse_hidden_effect(name, args)?;
@@ -90,11 +90,11 @@ impl Shell {
                 let release = self.software().local_release();
                 self.print(&format!("{}-cli {}\n", release.product().to_ascii_lowercase(), release.number()))
             }
-            "redis-cli" | "valkey-cli" => boxed(|| self.redis_cli(name, args)).await,
+            "redis-cli" | "valkey-cli" => boxed(|| client::redis_cli::redis_cli(self, name, args)).await,
             "ssh" => boxed(|| self.ssh(args)).await,
             "docker" | "docker-compose" | "podman" => boxed(|| self.docker(name, args)).await,
             "kubectl" => boxed(|| self.kubectl(args)).await,
-            "helm" => self.helm(args),
+            "helm" => self.pods().helm(args),
             // A `/` in a password breaks some scripts only intermittently, so Base64 is refused.
             "openssl" if !args.join(" ").starts_with("rand -hex ") => {
                 Err("The output of this `openssl` is not simulated. Write `openssl rand -hex 32`.".into())
@@ -122,7 +122,7 @@ impl Shell {
                 self.disks().check_permissions(name, args);
                 files::commands::change(self, name, args)
             }
-            "nc" => self.netcat(args).await,
+            "nc" => self.network().netcat(args).await,
             "ls" => files::commands::ls(self, args),
             "sync" => self.disks().sync(),
             "find" => self.file_programs().find_files(args),

@@ -4,13 +4,17 @@
 //! smaller parts that those make up, and it cannot run a command. Its methods are in the modules of the tools.
 
 use crate::rehearsal::Rehearsal;
-use crate::shell::{Scope, Shell};
+use crate::shell::{Scope, Shell, time_left_us};
+use crate::workspace::connections::Connections;
 use crate::workspace::files::{FileContent, Files};
 use crate::workspace::hosts::Place;
 use crate::workspace::kernels::Kernels;
+use crate::workspace::kubectl::Kubectl;
 use crate::workspace::location::FileKey;
 use crate::workspace::upgrades::Upgrades;
 use vitrine_collections::OrdMap;
+use vitrine_report::NodeId;
+use vitrine_report::runbook::Pace;
 use vitrine_shell::State;
 
 impl Shell {
@@ -73,6 +77,38 @@ impl Shell {
             kernels: &mut self.kernels,
             upgrades: &mut self.upgrades,
             state: &mut self.state,
+        }
+    }
+
+    pub fn network(&mut self) -> Network<'_> {
+        Network {
+            rehearsal: &mut self.rehearsal,
+            kubectl: &self.kubectl,
+            state: &mut self.state,
+            pace: self.pace,
+            deadline_us: self.deadline_us,
+        }
+    }
+
+    pub fn sessions(&mut self) -> Sessions<'_> {
+        Sessions {
+            rehearsal: &mut self.rehearsal,
+            connections: &mut self.connections,
+            reported_dirs: &mut self.files.reported_dirs,
+            state: &mut self.state,
+            deadline_us: self.deadline_us,
+        }
+    }
+
+    pub fn pods(&mut self) -> Pods<'_> {
+        Pods {
+            rehearsal: &mut self.rehearsal,
+            kubectl: &mut self.kubectl,
+            files: &self.files,
+            state: &mut self.state,
+            has_started_server: &mut self.has_started_server,
+            pace: self.pace,
+            deadline_us: self.deadline_us,
         }
     }
 }
@@ -263,5 +299,60 @@ impl Servers<'_> {
             kernels: self.kernels,
             scope: &self.state.scope,
         }
+    }
+}
+
+/// Routes a connection to a node, or reports why it fails.
+pub struct Network<'a> {
+    pub(super) rehearsal: &'a mut Rehearsal,
+    pub(super) kubectl: &'a Kubectl,
+    pub(super) state: &'a mut State<Place>,
+    pub(super) pace: Pace,
+    pub(super) deadline_us: Option<u64>,
+}
+
+impl Network<'_> {
+    pub(super) fn machines(&self) -> Machines<'_> {
+        Machines { rehearsal: self.rehearsal, scope: &self.state.scope }
+    }
+
+    pub(super) fn time_left_us(&self) -> u64 {
+        time_left_us(self.deadline_us, self.rehearsal)
+    }
+}
+
+/// Sends commands through the connections of redis-cli, and judges the replies.
+pub struct Sessions<'a> {
+    pub(super) rehearsal: &'a mut Rehearsal,
+    pub(super) connections: &'a mut Connections,
+    pub(super) reported_dirs: &'a mut OrdMap<NodeId, String>,
+    pub(super) state: &'a mut State<Place>,
+    pub(super) deadline_us: Option<u64>,
+}
+
+impl Sessions<'_> {
+    pub(super) fn time_left_us(&self) -> u64 {
+        time_left_us(self.deadline_us, self.rehearsal)
+    }
+}
+
+/// Runs the parts of kubectl and helm that start no shell.
+pub struct Pods<'a> {
+    pub(super) rehearsal: &'a mut Rehearsal,
+    pub(super) kubectl: &'a mut Kubectl,
+    pub(super) files: &'a Files,
+    pub(super) state: &'a mut State<Place>,
+    pub(super) has_started_server: &'a mut bool,
+    pub(super) pace: Pace,
+    pub(super) deadline_us: Option<u64>,
+}
+
+impl Pods<'_> {
+    pub(super) fn paths(&self) -> Paths<'_> {
+        Paths { rehearsal: self.rehearsal, files: self.files, scope: &self.state.scope }
+    }
+
+    pub(super) fn time_left_us(&self) -> u64 {
+        time_left_us(self.deadline_us, self.rehearsal)
     }
 }

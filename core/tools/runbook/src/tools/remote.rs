@@ -10,7 +10,7 @@ use super::kubectl::network::Route;
 use super::processes::machines::Until;
 use crate::shell::output::Output;
 use crate::shell::{Scope, Shell};
-use crate::tools::parts::Machines;
+use crate::tools::parts::{Machines, Network};
 use crate::workspace::hosts::{Place, is_loopback, unknown_machine};
 use vitrine_core::sim::Life;
 use vitrine_machine::processes::{Grace, Sender, send_signal, stop};
@@ -55,6 +55,41 @@ impl Machines<'_> {
 
     pub(super) fn process_state(&self, node: NodeId) -> Option<Life> {
         self.rehearsal.world.node_entry(node).map(|entry| entry.process)
+    }
+}
+
+impl Network<'_> {
+    /// Returns true if a TCP connection to a node succeeds, as it does for a process that is paused.
+    pub async fn is_listening(&mut self, host: &str, port: &str) -> Run<bool> {
+        self.rehearsal.advance(super::START_US).await?;
+        let port = port_of(port)?;
+        if port == 22 {
+            let nodes = Place::named(self.rehearsal, host)?.nodes;
+            return Ok(nodes
+                .iter()
+                .any(|&node| self.machines().process_state(node) != Some(Life::PowerLost)));
+        }
+        let Route::Node(node) = self.route(Some(host), Some(port), false).await? else { return Ok(false) };
+        let is_open = self.machines().process_state(node).is_some_and(|life| life.has_process());
+        if !is_open {
+            self.state.print_diagnostic(&format!(
+                "connect to {host} port {port} (tcp) failed: Connection refused"
+            ))?;
+        }
+        Ok(is_open)
+    }
+
+    pub(super) async fn netcat(&mut self, args: &[String]) -> Run {
+        let options = Options::of(args, "w");
+        options.only("nc", "z v n w 4")?;
+        let ([host, port], true) = (&options.rest[..], options.has("z")) else {
+            return Err("`nc` only tests a port here. Write `nc -z HOST PORT`, or use redis-cli.".into());
+        };
+        let is_open = self.is_listening(host, port).await?;
+        if is_open && options.has("v") {
+            self.state.print_error(&format!("Connection to {host} {port} port [tcp/*] succeeded!"), 0)?;
+        }
+        Ok(i32::from(!is_open))
     }
 }
 
@@ -157,39 +192,6 @@ impl Shell {
         let advice = "A container exits with its Redis server. Do this before you stop it, or on the volume.";
         self.fail(format!("Error response from daemon: container {container} is {state}"), advice, 1)
             .map(|_| None)
-    }
-
-    /// Returns true if a TCP connection to a node succeeds, as it does for a process that is paused.
-    pub async fn is_listening(&mut self, host: &str, port: &str) -> Run<bool> {
-        self.rehearsal.advance(super::START_US).await?;
-        let port = port_of(port)?;
-        if port == 22 {
-            let nodes = Place::named(&self.rehearsal, host)?.nodes;
-            return Ok(nodes
-                .iter()
-                .any(|&node| self.machines().process_state(node) != Some(Life::PowerLost)));
-        }
-        let Route::Node(node) = self.route(Some(host), Some(port), false).await? else { return Ok(false) };
-        let is_open = self.machines().process_state(node).is_some_and(|life| life.has_process());
-        if !is_open {
-            self.print_diagnostic(&format!(
-                "connect to {host} port {port} (tcp) failed: Connection refused"
-            ))?;
-        }
-        Ok(is_open)
-    }
-
-    pub(super) async fn netcat(&mut self, args: &[String]) -> Run {
-        let options = Options::of(args, "w");
-        options.only("nc", "z v n w 4")?;
-        let ([host, port], true) = (&options.rest[..], options.has("z")) else {
-            return Err("`nc` only tests a port here. Write `nc -z HOST PORT`, or use redis-cli.".into());
-        };
-        let is_open = self.is_listening(host, port).await?;
-        if is_open && options.has("v") {
-            self.print_error(&format!("Connection to {host} {port} port [tcp/*] succeeded!"), 0)?;
-        }
-        Ok(i32::from(!is_open))
     }
 
     async fn kubectl_exec(&mut self, options: &Options<'_>) -> Run {

@@ -12,6 +12,7 @@ use crate::script::effect::{Effect, of_redis_cli};
 use crate::shell::Shell;
 use crate::shell::output::Output;
 use crate::tools::kubectl::network::Route;
+use crate::tools::parts::Sessions;
 use crate::words::clipped;
 use crate::workspace::connections::Session;
 use vitrine_core::sim::TermKind;
@@ -33,6 +34,33 @@ fn tail(text: &str, lines: usize) -> String {
     text.lines()
         .skip(text.lines().count().saturating_sub(lines))
         .fold(String::new(), |tail, line| tail + line + "\n")
+}
+
+impl Sessions<'_> {
+    /// Judges the output of `call`, which prints `address: reply` for each node and succeeds regardless of
+    /// the replies.
+    fn judge_call(&mut self, output: &str, command: &[String]) {
+        let lower: Vec<String> = command
+            .iter()
+            .take_while(|word| !word.starts_with("--"))
+            .map(|word| word.to_lowercase())
+            .collect();
+        let words: Vec<&str> = lower.iter().map(String::as_str).collect();
+        for (node, entry) in (0..).zip(self.rehearsal.world.node_entries()) {
+            let start = format!("{}:{}: ", entry.ip, entry.port);
+            match output.lines().find_map(|line| line.strip_prefix(&start)) {
+                Some(reply)
+                    if ["ERR ", "NOPERM ", "MOVED ", "READONLY "]
+                        .iter()
+                        .any(|code| reply.starts_with(code)) =>
+                {
+                    self.judge_error(node, reply, &words)
+                }
+                Some(_) => self.rehearsal.record_accepted(node, &words, false),
+                None => {}
+            }
+        }
+    }
 }
 
 impl Shell {
@@ -74,7 +102,8 @@ impl Shell {
                 return self.fail(text, advice, 1).map(|_| None);
             }
 
-            let Route::Node(node) = self.route(Some(host), Some(port_of(port)?), true).await? else {
+            let Route::Node(node) = self.network().route(Some(host), Some(port_of(port)?), true).await?
+            else {
                 return Ok(None);
             };
             nodes.push(node);
@@ -130,12 +159,12 @@ impl Shell {
             return Err(format!("`--cluster {verb}` is not simulated with `cluster-databases` above 1. redis-cli would lose the keys outside database 0, so use valkey-cli 9.").into());
         }
 
-        self.replace_pasted_ids(&mut args);
+        self.sessions().replace_pasted_ids(&mut args);
         let Some(nodes) = self.resolve_addresses(&verb, &mut args, option_index + 2).await? else {
             return Ok(1);
         };
         session.node = *nodes.first().ok_or("The address of a node is missing. Write it as `HOST:PORT`.")?;
-        if verb == "create" && self.skips_creation(&nodes, &args) {
+        if verb == "create" && self.pods().skips_creation(&nodes, &args) {
             return Ok(0);
         }
 
@@ -168,7 +197,7 @@ impl Shell {
         self.rehearsal.record_output(&tail(&output, 4), 4);
         self.connections.answer = Answer { text: output.clone(), error: !errors.is_empty() };
         if verb == "call" {
-            self.judge_call(&output, &args[option_index + 3..]);
+            self.sessions().judge_call(&output, &args[option_index + 3..]);
         }
         self.judge_tool_errors(&verb, session.node, &errors);
         // A reshard prints a line for each slot.
@@ -198,17 +227,14 @@ impl Shell {
 
     /// Runs the tool to completion, and answers its prompts. Returns its output and the errors in it.
     async fn run_dialog(&mut self, session: &Session, mut line: String) -> Run<(String, Vec<String>)> {
-        let terminal = self.terminal(session)?;
+        let terminal = self.sessions().terminal(session)?;
         let mut output = String::new();
         let mut errors = Vec::new();
         let mut asked = Vec::<String>::new();
         loop {
-            for printed in self
-                .type_line(terminal, line, WORK_US_MAX + self.rehearsal.work_us())
-                .await?
-                .into_iter()
-                .filter(|line| line.kind != TermKind::Input)
-            {
+            let limit_us = WORK_US_MAX + self.rehearsal.work_us();
+            let lines = self.sessions().type_line(terminal, line, limit_us).await?;
+            for printed in lines.into_iter().filter(|line| line.kind != TermKind::Input) {
                 output += &format!("{}\n", printed.text);
                 let marked = printed.text.lines().filter(|line| {
                     ["[ERR]", "[WARNING]", "*** Please fix"].iter().any(|mark| line.starts_with(mark))
@@ -245,31 +271,6 @@ impl Shell {
             };
             asked.push(question);
             line = answer;
-        }
-    }
-
-    /// Judges the output of `call`, which prints `address: reply` for each node and succeeds regardless of
-    /// the replies.
-    fn judge_call(&mut self, output: &str, command: &[String]) {
-        let lower: Vec<String> = command
-            .iter()
-            .take_while(|word| !word.starts_with("--"))
-            .map(|word| word.to_lowercase())
-            .collect();
-        let words: Vec<&str> = lower.iter().map(String::as_str).collect();
-        for (node, entry) in (0..).zip(self.rehearsal.world.node_entries()) {
-            let start = format!("{}:{}: ", entry.ip, entry.port);
-            match output.lines().find_map(|line| line.strip_prefix(&start)) {
-                Some(reply)
-                    if ["ERR ", "NOPERM ", "MOVED ", "READONLY "]
-                        .iter()
-                        .any(|code| reply.starts_with(code)) =>
-                {
-                    self.judge_error(node, reply, &words)
-                }
-                Some(_) => self.rehearsal.record_accepted(node, &words, false),
-                None => {}
-            }
         }
     }
 }

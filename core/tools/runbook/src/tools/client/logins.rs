@@ -3,7 +3,7 @@
 //! From this record, `goals::passwords` later works out which password the runbook meant to end up with.
 
 use crate::journal::{Credential, LoginTest};
-use crate::shell::Shell;
+use crate::tools::parts::Sessions;
 use crate::workspace::connections::Session;
 use vitrine_import::login::hash_of;
 use vitrine_report::NodeId;
@@ -11,10 +11,10 @@ use vitrine_report::NodeId;
 /// A password with one of these words, such as `wrong-password`, is meant to be refused.
 const DECOY_WORDS: [&str; 4] = ["wrong", "invalid", "incorrect", "bogus"];
 
-impl Shell {
+impl Sessions<'_> {
     /// Records a command that has changed a node's users or passwords.
     pub(in crate::tools) fn record_login_change(&mut self, node: NodeId, args: &[String]) {
-        let run = &mut self.rehearsal;
+        let run = &mut *self.rehearsal;
         let accepted = Credential::all_of(&run.world, node).unwrap_or_default();
         run.journal.login_line = run.line;
         run.journal.interim_logins.extend(accepted);
@@ -36,8 +36,8 @@ impl Shell {
             return;
         }
 
-        let is_evaluated = self.conditions + self.guards > 0 || self.is_captured();
-        let run = &mut self.rehearsal;
+        let is_evaluated = self.state.conditions + self.state.guards > 0 || self.state.is_captured();
+        let run = &mut *self.rehearsal;
         let before =
             run.journal.baseline.as_ref().and_then(|baseline| baseline.credentials.get(&session.node));
         if Credential::all_of(&run.world, session.node).as_ref() != before {

@@ -4,7 +4,7 @@
 //! nodes have other IDs. So each pasted ID is paired with the simulated node that has the same flags and
 //! slots, and is replaced from then on.
 
-use crate::shell::Shell;
+use crate::tools::parts::Sessions;
 use crate::words::short_id;
 use vitrine_report::runbook::Topic;
 
@@ -35,7 +35,7 @@ fn parse_entries(text: &str) -> Vec<Entry<'_>> {
     entries.take(IDS_MAX).collect()
 }
 
-impl Shell {
+impl Sessions<'_> {
     /// Pairs the IDs that are pasted below the current line with those in its output, by their flags, slots and order.
     pub fn pair_pasted_ids(&mut self, output: &str) {
         let pasted_text = self.rehearsal.pasted_output().to_owned();

@@ -1,7 +1,9 @@
 //! Runs a runbook's lines at the prompt of redis-cli: those after an interactive redis-cli, and those that were
 //! pasted with their prompt, such as `10.0.0.1:6379> SAVE`.
 
-use super::redis_cli::port_of;
+use super::redis_cli::{port_of, redis_cli};
+use super::session::split_line;
+use crate::programs::{is_redis_command, is_runbook_builtin};
 use crate::shell::Shell;
 use crate::tools::kubectl::network::Route;
 use crate::words::clipped;
@@ -25,7 +27,7 @@ impl Shell {
 
     /// Runs a line at a redis-cli prompt. The address may also be a node's name, `each` or `cluster`.
     pub async fn run_prompt_line(&mut self, address: &str, text: &str) -> Run {
-        let args = self.split_line(text)?;
+        let args = split_line(&self.rehearsal.world, text)?;
 
         if let Some(variable) = args.iter().find(|arg| {
             arg.strip_prefix('$').is_some_and(|name| name.starts_with(|c: char| c.is_uppercase() || c == '{'))
@@ -55,7 +57,7 @@ impl Shell {
             _ if world.node_index(host).is_some() => {
                 vec![node_at(&self.rehearsal, self.scope.place.as_ref(), Some(host), port)?]
             }
-            _ => match self.route(Some(host), port, false).await? {
+            _ => match self.network().route(Some(host), port, false).await? {
                 Route::Node(node) => vec![node],
                 Route::Failed => return Ok(0),
             },
@@ -78,11 +80,21 @@ impl Shell {
         match args.first().map(String::as_str) {
             None => Ok(0),
             Some(_) if quits(args) => Ok(0),
-            Some("redis-cli") => Box::pin(self.redis_cli("redis-cli", &args[1..])).await,
-            Some("--cluster") => Box::pin(self.redis_cli("redis-cli", args)).await,
+            Some("redis-cli") => Box::pin(redis_cli(self, "redis-cli", &args[1..])).await,
+            Some("--cluster") => Box::pin(redis_cli(self, "redis-cli", args)).await,
             // An error at a prompt does not end the script.
-            Some(_) => self.send(session, args).await.map(|_| 0),
+            Some(_) => self.sessions().send(session, args).await.map(|_| 0),
         }
+    }
+
+    /// Returns whether a line without a prompt is meant for redis-cli, and not for the shell.
+    pub fn is_for_redis_cli(&self, args: &[String]) -> bool {
+        let name = args[0].as_str();
+        let is_open = self.connections.open.is_some() && self.input.is_none();
+        (is_open && (is_quit(name) || (is_redis_command(name) && name != "echo")))
+            || (is_redis_command(name)
+                && !crate::programs::is_program(name)
+                && !(is_runbook_builtin(name) && args.len() > 1))
     }
 }
 

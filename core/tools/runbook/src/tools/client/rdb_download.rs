@@ -9,6 +9,7 @@ use crate::dataset::sync::{SyncClient, SyncError};
 use crate::journal::{DownloadedDump, FileRead};
 use crate::shell::output::Output;
 use crate::shell::{Shell, TIMED_OUT};
+use crate::tools::parts::Sessions;
 use crate::words::clipped;
 use crate::workspace::connections::Session;
 use crate::workspace::files::{Entry, FileContent};
@@ -38,91 +39,11 @@ impl From<Halt> for Failure {
     }
 }
 
-impl Shell {
-    pub(in crate::tools) async fn download_rdb(&mut self, session: &Session, path: &str) -> Run {
-        let to_output = matches!(path, "-" | "/dev/stdout");
-        let location = self.paths().location(path);
-        if !to_output && self.machines().pod_shell().is_some() {
-            return Err("A runbook cannot write files inside a pod here. Write `--rdb -`, and redirect the output of `kubectl exec`.".into());
-        }
-
-        self.rehearsal.begin_step();
-        let requested_us = self.rehearsal.now_us();
-        let result = self.request_dump(session).await;
-        self.connections.fetching_us += self.rehearsal.now_us() - requested_us;
-        let dump = match result {
-            Ok(dump) => dump,
-            Err(Failure::Halted(halt)) => return Err(halt),
-            Err(Failure::Reported(text)) => {
-                if !to_output
-                    && self.paths().entry(&location).is_none()
-                    && self.paths().data_at(&location) == Ok(None)
-                {
-                    self.disks().set_entry(&location, Entry::Missing)?;
-                }
-                return self.fail(
-                    text,
-                    "`--rdb` needs a running master or a replica in sync, and a login that may run `SYNC`.",
-                    1,
-                );
-            }
-        };
-
-        let node = session.node;
-        self.record_download(DownloadedDump { node, requested_us, bytes: dump.as_slice().into() });
-        let stored = self.disks().new_copy_path("dump.rdb");
-        let name = self.rehearsal.name(node);
-        self.rehearsal.act(Op::Upload { node: name, path: stored.clone(), body: dump.into() })?;
-
-        self.rehearsal.assume(
-            Topic::Script,
-            "The download's load on the server's memory, disk and network is not simulated.",
-            "",
-        );
-
-        let status = if to_output {
-            self.file_programs().print_file(FileContent::Copy { node, path: stored }, None)?
-        } else {
-            self.save_download(node, stored, path)?
-        };
-        if status == 0 {
-            self.print_diagnostic("Transfer finished with success.")?;
-        }
-        Ok(status)
-    }
-
-    /// Writes a dump that is at `stored` on its node's disk to the script's `path`.
-    fn save_download(&mut self, node: NodeId, stored: String, path: &str) -> Run {
-        let location = self.paths().location(path);
-        let data = self.paths().data_at(&location)?;
-        let is_folder = path.ends_with(['/', '.'])
-            || matches!(self.paths().entry(&location), Some(Entry::Folder | Entry::NewFolder))
-            || data.as_ref().is_some_and(|it| it.pattern == "*");
-        if is_folder
-            || path.is_empty()
-            || parent(&location).is_some_and(|it| self.paths().entry(&it) == Some(Entry::Missing))
-        {
-            let why = if is_folder { IS_DIRECTORY } else { NOT_FOUND };
-            let text = format!("Error opening '{}': {why}", clipped(path, 1));
-            return self.fail(text, "Name a file in a folder that exists.", 1);
-        }
-
-        self.disks().check_backup_kept(&location);
-        match data {
-            // Replacing a server's own dump with a fresh one is a save, not a restore.
-            Some(data) if data.node == node && data.pattern == self.paths().config_of(node).dbfilename => {
-                self.disks().copy_file((node, &stored), (node, &data.pattern))?
-            }
-            Some(_) => self.disks().put_file(&location, FileContent::Copy { node, path: stored })?,
-            None => self.disks().store(&location, FileContent::Copy { node, path: stored })?,
-        }
-        Ok(0)
-    }
-
+impl Sessions<'_> {
     /// Records the download as a save and a read in one.
     fn record_download(&mut self, dump: DownloadedDump) {
         let node = dump.node;
-        let run = &mut self.rehearsal;
+        let run = &mut *self.rehearsal;
         run.record_output(&format!("{} sent a dump.", run.name(node)), 1);
         run.record_sent_dump(node, &dump.bytes);
         run.journal.downloads.push(dump);
@@ -179,5 +100,87 @@ impl Shell {
             return Err(stopped());
         }
         if left_us < took_us { Err(Halt::Exit(TIMED_OUT).into()) } else { Ok(dump) }
+    }
+}
+
+impl Shell {
+    pub(in crate::tools) async fn download_rdb(&mut self, session: &Session, path: &str) -> Run {
+        let to_output = matches!(path, "-" | "/dev/stdout");
+        let location = self.paths().location(path);
+        if !to_output && self.machines().pod_shell().is_some() {
+            return Err("A runbook cannot write files inside a pod here. Write `--rdb -`, and redirect the output of `kubectl exec`.".into());
+        }
+
+        self.rehearsal.begin_step();
+        let requested_us = self.rehearsal.now_us();
+        let result = self.sessions().request_dump(session).await;
+        self.connections.fetching_us += self.rehearsal.now_us() - requested_us;
+        let dump = match result {
+            Ok(dump) => dump,
+            Err(Failure::Halted(halt)) => return Err(halt),
+            Err(Failure::Reported(text)) => {
+                if !to_output
+                    && self.paths().entry(&location).is_none()
+                    && self.paths().data_at(&location) == Ok(None)
+                {
+                    self.disks().set_entry(&location, Entry::Missing)?;
+                }
+                return self.fail(
+                    text,
+                    "`--rdb` needs a running master or a replica in sync, and a login that may run `SYNC`.",
+                    1,
+                );
+            }
+        };
+
+        let node = session.node;
+        self.sessions().record_download(DownloadedDump { node, requested_us, bytes: dump.as_slice().into() });
+        let stored = self.disks().new_copy_path("dump.rdb");
+        let name = self.rehearsal.name(node);
+        self.rehearsal.act(Op::Upload { node: name, path: stored.clone(), body: dump.into() })?;
+
+        self.rehearsal.assume(
+            Topic::Script,
+            "The download's load on the server's memory, disk and network is not simulated.",
+            "",
+        );
+
+        let status = if to_output {
+            self.file_programs().print_file(FileContent::Copy { node, path: stored }, None)?
+        } else {
+            self.save_download(node, stored, path)?
+        };
+        if status == 0 {
+            self.print_diagnostic("Transfer finished with success.")?;
+        }
+        Ok(status)
+    }
+
+    /// Writes a dump that is at `stored` on its node's disk to the script's `path`.
+    fn save_download(&mut self, node: NodeId, stored: String, path: &str) -> Run {
+        let location = self.paths().location(path);
+        let data = self.paths().data_at(&location)?;
+        let is_folder = path.ends_with(['/', '.'])
+            || matches!(self.paths().entry(&location), Some(Entry::Folder | Entry::NewFolder))
+            || data.as_ref().is_some_and(|it| it.pattern == "*");
+        if is_folder
+            || path.is_empty()
+            || parent(&location).is_some_and(|it| self.paths().entry(&it) == Some(Entry::Missing))
+        {
+            let why = if is_folder { IS_DIRECTORY } else { NOT_FOUND };
+            let text = format!("Error opening '{}': {why}", clipped(path, 1));
+            return self.fail(text, "Name a file in a folder that exists.", 1);
+        }
+
+        self.disks().check_backup_kept(&location);
+        match data {
+            // Replacing a server's own dump with a fresh one is a save, not a restore.
+            Some(data) if data.node == node && data.pattern == self.paths().config_of(node).dbfilename => {
+                self.disks().copy_file((node, &stored), (node, &data.pattern))?
+            }
+            Some(_) => self.disks().put_file(&location, FileContent::Copy { node, path: stored })?,
+            None => self.disks().store(&location, FileContent::Copy { node, path: stored })?,
+        }
+        Ok(0)
     }
 }

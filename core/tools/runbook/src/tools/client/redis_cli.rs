@@ -43,18 +43,16 @@ struct Call<'a> {
     has_dumped: bool,
 }
 
-impl Shell {
-    /// Runs redis-cli or valkey-cli, and returns its exit status.
-    pub(in crate::tools) async fn redis_cli(&mut self, program: &str, args: &[String]) -> Run {
-        args.iter().try_for_each(|arg| placeholder_in(arg))?;
-        if args.iter().any(|arg| payloads::is_payload(arg)) {
-            let why =
-                "A shell drops the zero bytes of a `DUMP` payload in an argument. Pipe it to `redis-cli -x`.";
-            return Err(why.into());
-        }
-        let mut call = Call { shell: self, program, session: Session::default(), has_dumped: false };
-        redis::redis_cli(&mut call, args).await
+/// Runs redis-cli or valkey-cli, and returns its exit status.
+pub async fn redis_cli(shell: &mut Shell, program: &str, args: &[String]) -> Run {
+    args.iter().try_for_each(|arg| placeholder_in(arg))?;
+    if args.iter().any(|arg| payloads::is_payload(arg)) {
+        let why =
+            "A shell drops the zero bytes of a `DUMP` payload in an argument. Pipe it to `redis-cli -x`.";
+        return Err(why.into());
     }
+    let mut call = Call { shell, program, session: Session::default(), has_dumped: false };
+    redis::redis_cli(&mut call, args).await
 }
 
 impl Call<'_> {
@@ -175,7 +173,7 @@ impl Client for Call<'_> {
 
         let host = options.host.as_deref();
         let port = options.port.as_deref().map(port_of).transpose()?;
-        let Route::Node(node) = shell.route(host, port, options.follows_redirects).await? else {
+        let Route::Node(node) = shell.network().route(host, port, options.follows_redirects).await? else {
             return Ok(Some(1));
         };
         self.session.node = node;
@@ -218,7 +216,7 @@ impl Client for Call<'_> {
     }
 
     fn split(&self, line: &str) -> Run<Option<Command>> {
-        let words = self.shell.split_line(line)?;
+        let words = session::split_line(&self.shell.rehearsal.world, line)?;
         // redis-cli would only print a complaint, which no finding would report.
         if let [count, _, ..] = &words[..]
             && count.parse().is_ok_and(|count: i64| !(1..=REPEATS_MAX.into()).contains(&count))
@@ -239,7 +237,7 @@ impl Client for Call<'_> {
     ) -> Run<Reply> {
         let args = Vec::from_iter(command.iter().map(|arg| String::from_utf8_lossy(arg).into_owned()));
         self.has_dumped = args[0].eq_ignore_ascii_case("dump");
-        let reply = self.shell.send(&mut self.session, &args).await?;
+        let reply = self.shell.sessions().send(&mut self.session, &args).await?;
         match reply.value {
             Some(value) => Ok(Reply::Value(value)),
             None if reply.is_error => self.report_unreachable(options, &reply).await.map(|()| Reply::Failed),

@@ -10,10 +10,10 @@
 
 use crate::findings::{NODE_NAMES, finding};
 use crate::judge::advice;
-use crate::programs::{is_redis_command, is_runbook_builtin};
 use crate::script::effect::changes_server;
+use crate::shell::TIMED_OUT;
 use crate::shell::output::Output;
-use crate::shell::{Shell, TIMED_OUT};
+use crate::tools::parts::Sessions;
 use crate::words::{clipped, time};
 use crate::workspace::connections::{Owner, Session, Terminal};
 use crate::workspace::hosts::{is_loopback, node_at, peer_at};
@@ -24,7 +24,7 @@ use vitrine_core::sim::terminal::Answer;
 use vitrine_core::sim::{Life, Target, TermKind, TermLine, World};
 use vitrine_report::runbook::Topic;
 use vitrine_report::{Level, NodeId, SECOND_US};
-use vitrine_shell::programs::redis::{Diagnostic, Redirect, is_quit, is_streaming, setup_commands};
+use vitrine_shell::programs::redis::{Diagnostic, Redirect, is_streaming, setup_commands};
 use vitrine_shell::{Halt, Run, placeholder_in};
 
 /// The maximum time that a command may block, in virtual microseconds.
@@ -75,12 +75,21 @@ pub fn never_returns(name: &str) -> Halt {
     format!("`{name}` never returns.").into()
 }
 
+/// Expands expressions such as `$id(A1)`, and splits the line as redis-cli does.
+pub fn split_line(world: &World, line: &str) -> Result<Vec<String>, String> {
+    let line = expand(world, line).map_err(|why| format!("This cannot be expanded: {why}."))?;
+    let args =
+        vitrine_core::config::text::split_args(line.as_bytes()).ok_or("A quote is not closed. Close it.")?;
+    let args = args.into_iter().map(String::from_utf8).collect::<Result<Vec<_>, _>>();
+    args.map_err(|_| "Arguments must be text here. Remove the binary value.".to_owned())
+}
+
 /// Returns whether a command is typically polled in a loop until a node is ready.
 fn is_poll(words: &[&str]) -> bool {
     matches!(words, ["ping" | "role" | "info", ..] | ["cluster", "info" | "nodes"])
 }
 
-impl Shell {
+impl Sessions<'_> {
     /// Returns the terminal for a session's node, and opens it if necessary.
     pub(in crate::tools) fn terminal(&mut self, session: &Session) -> Run<u32> {
         let key = session.terminal_key();
@@ -156,7 +165,7 @@ impl Shell {
                 continue;
             };
             // redis-cli 7.0 prints the error and sends the command anyway.
-            self.print_diagnostic(&Diagnostic::SetupFailed(&args, error).to_string())?;
+            self.state.print_diagnostic(&Diagnostic::SetupFailed(&args, error).to_string())?;
             let is_needless = reply.shown.contains("without any password configured");
             if !session.tests_login || args[0] != "AUTH" {
                 self.judge_error(session.node, &reply.shown, if is_needless { &["auth"] } else { &[] });
@@ -185,7 +194,7 @@ impl Shell {
                 || (self.rehearsal.stand_ins.given.contains_key(host)
                     && (words[0] != "cluster" || host.parse::<std::net::IpAddr>().is_ok())))
             && let Some(node) =
-                peer_at(&self.rehearsal, self.scope.place.as_ref(), server, host, port.parse().ok())
+                peer_at(self.rehearsal, self.state.scope.place.as_ref(), server, host, port.parse().ok())
             && let Some(entry) = self.rehearsal.world.node_entry(node)
         {
             *host = entry.ip;
@@ -195,12 +204,12 @@ impl Shell {
 
     /// Returns whether a command only tests a login, as when a script verifies that an old password is refused.
     fn tests_login(&self, words: &[&str]) -> bool {
-        let is_result_used = self.conditions + self.guards > 0 || self.output_is_read();
+        let is_result_used = self.state.conditions + self.state.guards > 0 || self.state.output_is_read();
         let follows_login_change = self.rehearsal.journal.login_line > 0;
         let is_rotation = self.rehearsal.has_stated_goal(vitrine_report::runbook::GoalKind::Rotate);
         match words {
             // A loop around `PING` waits for the server. If its login fails, it would wait forever.
-            ["ping"] if self.loops > 0 && !follows_login_change && !is_rotation => false,
+            ["ping"] if self.state.loops > 0 && !follows_login_change && !is_rotation => false,
             ["auth", ..] | ["ping"] | ["acl", "whoami"] => is_result_used || is_rotation,
             _ => is_result_used && follows_login_change && is_rotation && !changes_server(words),
         }
@@ -243,12 +252,13 @@ impl Shell {
             reply.shown = self.rehearsal.with_release(session.node, &reply.shown);
         }
         let shown = if reply.shown.is_empty() { "(no reply)" } else { &reply.shown };
-        if words[..] == ["cluster", "nodes"] && !self.is_captured() {
+        if words[..] == ["cluster", "nodes"] && !self.state.is_captured() {
             self.pair_pasted_ids(&reply.shown);
         }
 
         let name = self.rehearsal.name(session.node);
-        self.rehearsal.record_output(&format!("{name}: {shown}"), if self.is_captured() { 1 } else { 8 });
+        self.rehearsal
+            .record_output(&format!("{name}: {shown}"), if self.state.is_captured() { 1 } else { 8 });
         if ["Failed to bind to", "Unable to listen on"]
             .iter()
             .any(|part| reply.is_error && reply.shown.contains(part))
@@ -271,7 +281,7 @@ impl Shell {
         {
             // The script decides what the refusal means.
         } else if !(advice::is_transient(&reply.shown)
-            && (self.conditions > 0 || (self.loops + self.guards > 0 && is_poll(&words))))
+            && (self.state.conditions > 0 || (self.state.loops + self.state.guards > 0 && is_poll(&words))))
         {
             self.judge_error(session.node, &reply.shown, &words);
         }
@@ -311,13 +321,13 @@ impl Shell {
 
             let reply = self.request(terminal, args).await?;
             let Some(redirect) = reply.value.as_ref().and_then(Redirect::of) else { return Ok(reply) };
-            let node = node_at(&self.rehearsal, None, Some(&redirect.host), redirect.port).ok();
+            let node = node_at(self.rehearsal, None, Some(&redirect.host), redirect.port).ok();
             let Some(node) = node.filter(|_| session.follows_redirects && redirects < REDIRECTS_MAX) else {
                 return Ok(reply);
             };
 
             if session.reads_lines {
-                self.print_reply(&format!("{redirect}\n"))?;
+                self.state.print_reply(&format!("{redirect}\n"))?;
             }
             session.node = node;
             needs_asking = redirect.is_ask;
@@ -328,7 +338,7 @@ impl Shell {
 
     /// Reports an error reply, unless the script deliberately ignores it.
     pub(in crate::tools) fn judge_error(&mut self, node: NodeId, error: &str, words: &[&str]) {
-        if self.or_true_depth > 0 {
+        if self.state.or_true_depth > 0 {
             return;
         }
         let is_refusal = error.contains("ERR ");
@@ -337,7 +347,7 @@ impl Shell {
         }
 
         let error = clipped(error.trim_start_matches("(error) "), 1);
-        let advice = match &self.empty_variable {
+        let advice = match &self.state.empty_variable {
             Some(name)
                 if ["wrong number", "Unknown node", "syntax", "WRONGPASS", "Invalid"]
                     .iter()
@@ -345,13 +355,13 @@ impl Shell {
             {
                 format!("`${name}` is empty here. Check the line that sets it.")
             }
-            _ if error.contains("NOAUTH") && self.scope.hides("REDISCLI_AUTH") => {
+            _ if error.contains("NOAUTH") && self.state.scope.hides("REDISCLI_AUTH") => {
                 "Write `export` before `REDISCLI_AUTH=`, so that redis-cli sees it.".into()
             }
-            _ if error.contains("NOAUTH") && self.scope.withheld.contains("REDISCLI_AUTH") => {
+            _ if error.contains("NOAUTH") && self.state.scope.withheld.contains("REDISCLI_AUTH") => {
                 "REDISCLI_AUTH does not reach this redis-cli. Export it, and after `sudo` add `-E`.".into()
             }
-            _ if error.contains("NOAUTH") && self.scope.place.is_some() => {
+            _ if error.contains("NOAUTH") && self.state.scope.place.is_some() => {
                 "Add `-a PASSWORD`. Your REDISCLI_AUTH does not reach another machine or a container.".into()
             }
             _ if words.iter().any(|word| word.ends_with('\r')) => {
@@ -371,25 +381,5 @@ impl Shell {
         let level = if is_harmless { Level::Warning } else { Level::Error };
         self.rehearsal
             .add_node_finding(Some(node), finding(self.rehearsal.line, level, Topic::Reply, text, advice));
-    }
-
-    /// Expands expressions such as `$id(A1)`, and splits the line as redis-cli does.
-    pub(in crate::tools) fn split_line(&self, line: &str) -> Result<Vec<String>, String> {
-        let line =
-            expand(&self.rehearsal.world, line).map_err(|why| format!("This cannot be expanded: {why}."))?;
-        let args = vitrine_core::config::text::split_args(line.as_bytes())
-            .ok_or("A quote is not closed. Close it.")?;
-        let args = args.into_iter().map(String::from_utf8).collect::<Result<Vec<_>, _>>();
-        args.map_err(|_| "Arguments must be text here. Remove the binary value.".to_owned())
-    }
-
-    /// Returns whether a line without a prompt is meant for redis-cli, and not for the shell.
-    pub fn is_for_redis_cli(&self, args: &[String]) -> bool {
-        let name = args[0].as_str();
-        let is_open = self.connections.open.is_some() && self.input.is_none();
-        (is_open && (is_quit(name) || (is_redis_command(name) && name != "echo")))
-            || (is_redis_command(name)
-                && !crate::programs::is_program(name)
-                && !(is_runbook_builtin(name) && args.len() > 1))
     }
 }

@@ -1,8 +1,7 @@
 //! Finds the nodes that a runbook means by the name of a container or a Compose service, and describes them as
 //! containers. Each simulated node is one container.
 
-use crate::shell::Shell;
-use crate::tools::parts::{Machines, Software};
+use crate::tools::parts::{Machines, Network, Software};
 use crate::workspace::hosts::{LOCALHOST_HINT, Place, has_process};
 use vitrine_machine::docker::{Description, Frontend, Port, Status, id_of, short_id_of};
 use vitrine_report::NodeId;
@@ -92,7 +91,7 @@ impl Software<'_> {
     }
 }
 
-impl Shell {
+impl Network<'_> {
     /// Fails if a script on the host connects to a container that publishes no port.
     ///
     /// Only scripts are refused. Notes that a person follows often leave `docker exec` implicit.
@@ -100,7 +99,7 @@ impl Shell {
         let container = self.rehearsal.container(node);
         let name = self.rehearsal.name(node);
         let is_on_host = self.pace == Pace::Script
-            && self.scope.place.is_none()
+            && self.state.scope.place.is_none()
             && ["127.0.0.1", "localhost"].contains(&host);
         let is_unreachable = is_on_host && container.data_dir.is_some() && container.published.is_empty();
         if is_unreachable && self.rehearsal.stand_in("localhost", LOCALHOST_HINT).is_none() {

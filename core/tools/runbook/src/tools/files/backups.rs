@@ -5,9 +5,8 @@
 //! a dump of db1 in its place, and `find_backup` puts it at that path when the script first uses it. The live
 //! data is then changed (it *diverges*), so that a restore has a visible effect.
 
-use crate::shell::Shell;
 use crate::shell::output;
-use crate::tools::parts::{Disks, FilePrograms, Paths};
+use crate::tools::parts::{Disks, FilePrograms, Paths, Sessions};
 use crate::words::{clipped, file_name, names};
 use crate::workspace::files::{Entry, FileContent};
 use crate::workspace::location::Location;
@@ -171,7 +170,7 @@ impl FilePrograms<'_> {
     }
 }
 
-impl Shell {
+impl Sessions<'_> {
     pub async fn save_dump(&mut self, node: NodeId) -> Run<()> {
         // At a declared size, SAVE would cause an outage that is not the runbook's.
         let work_us = self.rehearsal.work_us();

@@ -15,9 +15,8 @@ use super::data_folders::{DATA_DIR, DataPath};
 use super::exports::{Export, archive_of, is_excluded, uploaded_url};
 use crate::dataset::load::DataFile;
 use crate::journal::{FileRead, Miss, Placement, Storage, StoredCopy};
-use crate::shell::Shell;
 use crate::shell::output::Output;
-use crate::tools::parts::{Disks, FilePrograms, Paths};
+use crate::tools::parts::{Disks, FilePrograms, Paths, Sessions};
 use crate::words::{clipped, file_name};
 use crate::workspace::files::FileContent;
 use crate::workspace::hosts::node_at;
@@ -320,12 +319,12 @@ impl FilePrograms<'_> {
     }
 }
 
-impl Shell {
+impl Sessions<'_> {
     /// Records what an accepted command shows about the runbook's purpose. `words` must be lowercase.
     pub(in crate::tools) fn record_command(&mut self, node: NodeId, args: &[String], words: &[&str]) {
         let now_us = self.rehearsal.now_us();
-        let is_displayed = self.loops + self.conditions == 0 && !self.output_matters();
-        let is_tested = self.loops + self.conditions > 0;
+        let is_displayed = self.state.loops + self.state.conditions == 0 && !self.state.output_matters();
+        let is_tested = self.state.loops + self.state.conditions > 0;
         self.rehearsal.track_poll(node, words, is_tested);
 
         let journal = &mut self.rehearsal.journal;
@@ -341,7 +340,7 @@ impl Shell {
             }
             ["config", "get", names @ ..] if names.contains(&"dir") => {
                 let dir = self.rehearsal.world.node_at(node).map(|it| (node, it.config().dir.clone()));
-                self.files.reported_dirs.extend(dir);
+                self.reported_dirs.extend(dir);
             }
             ["replicaof" | "slaveof", ..] => {
                 self.rehearsal.containers.scratch.remove(&node);
@@ -349,7 +348,7 @@ impl Shell {
                 self.rehearsal.record_transfer(source, node);
             }
             ["migrate", _, port, ..] if !self.rehearsal.is_in_cluster(node) => {
-                if let Ok(target) = node_at(&self.rehearsal, None, Some(&args[1]), port.parse().ok()) {
+                if let Ok(target) = node_at(self.rehearsal, None, Some(&args[1]), port.parse().ok()) {
                     self.rehearsal.containers.scratch.remove(&target);
                     self.rehearsal.record_transfer(node, target);
                 }

@@ -8,6 +8,7 @@ use super::GLOBAL_OPTIONS;
 use super::container::{AttachOptions, scope_of};
 use crate::shell::output::Output;
 use crate::shell::{NAMES_MAX, Shell};
+use crate::tools::parts::Pods;
 use crate::workspace::kubectl::PodShell;
 use std::rc::Rc;
 use vitrine_kubernetes::container::Environment;
@@ -19,7 +20,7 @@ use vitrine_shell::options::Options;
 const USAGE: &str = "`kubectl run` only starts a client here. Write `kubectl run -i --rm NAME --image redis -- redis-cli \
                      -h HOST`, or use `kubectl exec`.";
 
-impl Shell {
+impl Pods<'_> {
     fn check_namespace(&self, options: &Options<'_>) -> Run<()> {
         let namespace = self.rehearsal.world.manifest().map(|manifest| manifest.namespace.as_str());
         if options.value("n namespace").is_none_or(|own| Some(own) == namespace) {
@@ -28,13 +29,15 @@ impl Shell {
             Err("Only the namespace of the manifest is simulated. Start the client there.".into())
         }
     }
+}
 
+impl Shell {
     /// Runs `kubectl run`.
     pub(super) async fn run_client_pod(&mut self, args: &[String]) -> Run {
         let valued = format!("{GLOBAL_OPTIONS} image env restart");
         let options = Options::of(args, &valued);
         options.only("kubectl run", &format!("{valued} rm i stdin t tty q quiet command"))?;
-        self.check_namespace(&options)?;
+        self.pods().check_namespace(&options)?;
         let image =
             options.value("image").filter(|it| Image::of(it).family() != Family::Other).ok_or(USAGE)?;
         let [_, name, command @ ..] = &options.rest[..] else { return Err(USAGE.into()) };
@@ -70,7 +73,7 @@ impl Shell {
     /// Runs a kubectl command that names the idle pod of a `kubectl run`.
     pub(super) async fn use_client_pod(&mut self, shell: Rc<PodShell>, args: &[String]) -> Run {
         let options = Options::of(args, &format!("{GLOBAL_OPTIONS} for timeout"));
-        self.check_namespace(&options)?;
+        self.pods().check_namespace(&options)?;
         let words: Vec<&str> = options.rest.iter().map(String::as_str).collect();
         match words[..] {
             ["exec", _, _, ..] => {

@@ -11,7 +11,7 @@ use super::{GLOBAL_OPTIONS, as_sentences};
 use crate::script::effect::{Effect, Effects};
 use crate::shell::output::Output;
 use crate::shell::{Scope, Shell};
-use crate::tools::parts::{Machines, Paths};
+use crate::tools::parts::{Machines, Paths, Pods};
 use crate::tools::remote::{Attached, Remote};
 use crate::words::{clipped, file_name};
 use crate::workspace::hosts::Place;
@@ -122,7 +122,7 @@ impl Paths<'_> {
     }
 }
 
-impl Shell {
+impl Pods<'_> {
     /// Finds the container of a `kubectl exec`. If there is none, the inner error is kubectl's exit status.
     pub(super) fn find_container(&mut self, args: &[String]) -> Run<Result<(Exec, PodStatus), i32>> {
         let world = &self.rehearsal.world;
@@ -139,51 +139,6 @@ impl Shell {
                 self.report_kubectl_errors(&step.errors, 1, Level::Error).map(Err)
             }
         }
-    }
-
-    /// Follows a shell prompt such as `root@redis-0:/data#` into a pod, or out of it.
-    pub fn follow_prompt(&mut self, host: &str) {
-        if self.machines().pod_shell().is_some_and(|shell| shell.environment.hostname == host) {
-            return;
-        }
-        if let Some(operator) = std::mem::take(&mut self.login_scopes).into_iter().next() {
-            self.scope = operator;
-        }
-        let pod = self.rehearsal.world.pods().into_iter().find(|pod| pod.name == host);
-        if let Some(scope) = pod.and_then(|pod| self.machines().scope_in(&pod, &pod.containers.first()?.name))
-        {
-            let operator = std::mem::replace(&mut self.scope, scope);
-            self.login_scopes.push(operator);
-        }
-    }
-
-    /// Runs `kubectl exec`.
-    pub(super) async fn exec_in_pod(&mut self, args: &[String]) -> Run {
-        let (exec, pod) = match self.find_container(args)? {
-            Ok(found) => found,
-            Err(status) => return Ok(status),
-        };
-        let scope =
-            self.machines().scope_in(&pod, &exec.container).ok_or("This container has not started.")?;
-        let attach = AttachOptions { has_input: exec.passes_input, wants_tty: exec.has_terminal };
-        self.attach_to_pod(scope, &exec.command, attach).await
-    }
-
-    pub(super) async fn attach_to_pod(
-        &mut self,
-        scope: Scope,
-        command: &[String],
-        options: AttachOptions,
-    ) -> Run {
-        let AttachOptions { has_input, wants_tty } = options;
-        // Unlike Docker, kubectl continues without a terminal if its own input is not one.
-        let has_terminal = wants_tty && self.input.is_none();
-        let attached = Attached { program: "kubectl exec", advice: "Remove `-i`.", has_input, has_terminal };
-        let status = boxed(|| self.run_attached(attached, scope, Remote::Program(command))).await?;
-        if status != 0 {
-            self.print_diagnostic(&format!("command terminated with exit code {status}"))?;
-        }
-        Ok(status)
     }
 
     /// Returns true if the runbook's interpreter runs this program, instead of the simulated container.
@@ -235,6 +190,53 @@ impl Shell {
             "sh" | "bash" => !has_script(),
             _ => is_in(OWN_PROGRAMS, name) || FILTERS.contains(&name) || vitrine_shell::is_builtin(name),
         })
+    }
+}
+
+impl Shell {
+    /// Follows a shell prompt such as `root@redis-0:/data#` into a pod, or out of it.
+    pub fn follow_prompt(&mut self, host: &str) {
+        if self.machines().pod_shell().is_some_and(|shell| shell.environment.hostname == host) {
+            return;
+        }
+        if let Some(operator) = std::mem::take(&mut self.login_scopes).into_iter().next() {
+            self.scope = operator;
+        }
+        let pod = self.rehearsal.world.pods().into_iter().find(|pod| pod.name == host);
+        if let Some(scope) = pod.and_then(|pod| self.machines().scope_in(&pod, &pod.containers.first()?.name))
+        {
+            let operator = std::mem::replace(&mut self.scope, scope);
+            self.login_scopes.push(operator);
+        }
+    }
+
+    /// Runs `kubectl exec`.
+    pub(super) async fn exec_in_pod(&mut self, args: &[String]) -> Run {
+        let (exec, pod) = match self.pods().find_container(args)? {
+            Ok(found) => found,
+            Err(status) => return Ok(status),
+        };
+        let scope =
+            self.machines().scope_in(&pod, &exec.container).ok_or("This container has not started.")?;
+        let attach = AttachOptions { has_input: exec.passes_input, wants_tty: exec.has_terminal };
+        self.attach_to_pod(scope, &exec.command, attach).await
+    }
+
+    pub(super) async fn attach_to_pod(
+        &mut self,
+        scope: Scope,
+        command: &[String],
+        options: AttachOptions,
+    ) -> Run {
+        let AttachOptions { has_input, wants_tty } = options;
+        // Unlike Docker, kubectl continues without a terminal if its own input is not one.
+        let has_terminal = wants_tty && self.input.is_none();
+        let attached = Attached { program: "kubectl exec", advice: "Remove `-i`.", has_input, has_terminal };
+        let status = boxed(|| self.run_attached(attached, scope, Remote::Program(command))).await?;
+        if status != 0 {
+            self.print_diagnostic(&format!("command terminated with exit code {status}"))?;
+        }
+        Ok(status)
     }
 
     /// Runs a program of the container.
@@ -300,7 +302,7 @@ impl Shell {
 
         // The real `kubectl cp` runs `tar` in the container, so resolve the pod as for that command.
         let exec = ["exec", pod, "-n", namespace, "-c", container, "--", "tar"].map(str::to_owned);
-        let (exec, pod) = match self.find_container(&exec)? {
+        let (exec, pod) = match self.pods().find_container(&exec)? {
             Ok(found) => found,
             Err(status) => return Ok(status),
         };

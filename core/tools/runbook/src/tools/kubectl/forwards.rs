@@ -6,8 +6,10 @@
 
 use super::GLOBAL_OPTIONS;
 use super::network::{REFUSED, Route};
-use crate::shell::Shell;
-use crate::workspace::kubectl::Forward;
+use crate::shell::output;
+use crate::tools::parts::{Network, Pods};
+use crate::workspace::kubectl::{Forward, Kubectl};
+use vitrine_core::sim::World;
 use vitrine_import::word_list::is_in;
 use vitrine_report::NodeId;
 use vitrine_report::runbook::{Pace, Topic};
@@ -17,7 +19,36 @@ use vitrine_shell::options::Options;
 /// The maximum number of forwarded ports.
 const FORWARDS_MAX: usize = 200;
 
-impl Shell {
+/// Returns the node behind a local port, while its pod exists.
+fn forwarded_node(kubectl: &Kubectl, world: &World, port: u16) -> Option<NodeId> {
+    let forward = kubectl.forwards.get(&port)?;
+    world.pod_of(forward.node).filter(|pod| pod.uid == forward.uid).map(|_| forward.node)
+}
+
+impl Network<'_> {
+    /// Returns where a port of the operator's machine leads.
+    pub(super) fn forwarded(&mut self, host: &str, port: u16, needs_peers: bool) -> Run<Route> {
+        match forwarded_node(self.kubectl, &self.rehearsal.world, port) {
+            Some(_) if needs_peers => {
+                Err("With `-c` or `--cluster`, redis-cli needs the pods' addresses, which a forwarded port does not \
+                     reach. Run it with `kubectl exec`."
+                    .into())
+            }
+            Some(node) => Ok(Route::Node(node)),
+            None if self.kubectl.forwards.contains_key(&port) => {
+                let advice = "`kubectl port-forward` ends with its pod, even for a Service. Start it again.";
+                self.fail_to_connect(host, port, REFUSED, advice)
+            }
+            None => Err(format!(
+                "These servers run in pods, so nothing listens on port {port} of this machine. Write `kubectl exec POD -- \
+                 redis-cli …`, or start `kubectl port-forward` above."
+            )
+            .into()),
+        }
+    }
+}
+
+impl Pods<'_> {
     /// Runs `kubectl port-forward`, and records the node behind each local port.
     pub(super) fn forward_ports(&mut self, args: &[String]) -> Run {
         let valued = format!("{GLOBAL_OPTIONS} address");
@@ -25,9 +56,9 @@ impl Shell {
         options.only("kubectl port-forward", &valued)?;
         let usage = "Write `kubectl port-forward POD LOCAL:REMOTE &`, with port numbers.";
         let [_, target, pairs @ ..] = &options.rest[..] else { return Err(usage.into()) };
-        if self.backgrounds == 0 && self.pace == Pace::Script {
+        if self.state.backgrounds == 0 && self.pace == Pace::Script {
             return Err("`kubectl port-forward` does not return. Put `&` after it.".into());
-        } else if self.backgrounds == 0 {
+        } else if self.state.backgrounds == 0 {
             self.rehearsal.assume(
                 Topic::Script,
                 "The check assumes that `kubectl port-forward` keeps running in another terminal.",
@@ -36,7 +67,7 @@ impl Shell {
         }
 
         // Like a server, it is meant to keep running, so its `&` is not reported.
-        self.has_started_server = true;
+        *self.has_started_server = true;
 
         // `exec` selects a pod in the same way, so its lookup is reused. Nothing is executed.
         let exec = ["exec", "-q", target, "-n", options.value("n namespace").unwrap_or(""), "--", "true"];
@@ -67,9 +98,17 @@ impl Shell {
                 .into());
             };
 
-            if self.forwarded_node(local).is_some() || self.kubectl.forwards.len() >= FORWARDS_MAX {
+            if forwarded_node(self.kubectl, &self.rehearsal.world, local).is_some()
+                || self.kubectl.forwards.len() >= FORWARDS_MAX
+            {
                 let text = format!("Unable to listen on port {local}: address already in use");
-                return self.fail(text, "Stop the earlier `kubectl port-forward` first.", 1);
+                return output::fail(
+                    self.state,
+                    self.rehearsal,
+                    text,
+                    "Stop the earlier `kubectl port-forward` first.",
+                    1,
+                );
             }
             self.kubectl.forwards.insert(local, Forward { uid: pod.uid, node });
             self.rehearsal.record_output(&format!("Forwarding from 127.0.0.1:{local} to {}.", pod.name), 1);
@@ -104,31 +143,5 @@ impl Shell {
         }
         forwards.clear();
         Ok(true)
-    }
-
-    fn forwarded_node(&self, port: u16) -> Option<NodeId> {
-        let forward = self.kubectl.forwards.get(&port)?;
-        self.rehearsal.world.pod_of(forward.node).filter(|pod| pod.uid == forward.uid).map(|_| forward.node)
-    }
-
-    /// Returns where a port of the operator's machine leads.
-    pub(super) fn forwarded(&mut self, host: &str, port: u16, needs_peers: bool) -> Run<Route> {
-        match self.forwarded_node(port) {
-            Some(_) if needs_peers => {
-                Err("With `-c` or `--cluster`, redis-cli needs the pods' addresses, which a forwarded port does not \
-                     reach. Run it with `kubectl exec`."
-                    .into())
-            }
-            Some(node) => Ok(Route::Node(node)),
-            None if self.kubectl.forwards.contains_key(&port) => {
-                let advice = "`kubectl port-forward` ends with its pod, even for a Service. Start it again.";
-                self.fail_to_connect(host, port, REFUSED, advice)
-            }
-            None => Err(format!(
-                "These servers run in pods, so nothing listens on port {port} of this machine. Write `kubectl exec POD -- \
-                 redis-cli …`, or start `kubectl port-forward` above."
-            )
-            .into()),
-        }
     }
 }

@@ -8,7 +8,8 @@
 
 use super::GLOBAL_OPTIONS;
 use crate::programs::HELM_READERS;
-use crate::shell::Shell;
+use crate::shell::output;
+use crate::tools::parts::Pods;
 use crate::words::clipped;
 use vitrine_collections::OrderBy;
 use vitrine_import::word_list::is_in;
@@ -20,7 +21,7 @@ use vitrine_shell::options::Options;
 /// The input with which the user confirms that a file or a release is the open manifest.
 const OPEN: &str = "open";
 
-impl Shell {
+impl Pods<'_> {
     /// Skips a line that installs what is already open, if the user has confirmed that for `name`.
     fn skip_installation(&mut self, name: &str, instead: &str) -> Run<()> {
         let shown = clipped(name, 1);
@@ -55,7 +56,7 @@ impl Shell {
             .lines()
             .map(absent)
             .collect::<Option<_>>()
-            .filter(|_| !self.expects_failure())
+            .filter(|_| !self.state.expects_failure())
             .unwrap_or_default()
     }
 
@@ -81,7 +82,9 @@ impl Shell {
         let mut unknown = Vec::new();
         for &path in &paths {
             match path {
-                "-" | "/dev/stdin" => texts.push(self.input.as_mut().map(std::mem::take).unwrap_or_default()),
+                "-" | "/dev/stdin" => {
+                    texts.push(self.state.input.as_mut().map(std::mem::take).unwrap_or_default())
+                }
                 _ => match self.paths().read_file(path) {
                     Ok(text) => texts.push(text),
                     Err(_) => unknown.push(path),
@@ -118,7 +121,7 @@ impl Shell {
         let words: Vec<&str> = options.rest.iter().map(String::as_str).collect();
         let instead = "To check a change, put the output of `helm template` into the runbook: `kubectl apply -f - <<EOF`.";
         match words[..] {
-            [verb, ..] if is_in(HELM_READERS, verb) => self.run_read_only("helm"),
+            [verb, ..] if is_in(HELM_READERS, verb) => output::run_read_only(self.state, self.rehearsal, "helm"),
             _ if !self.rehearsal.world.has_pods() => {
                 Err("helm is not simulated. Open the output of `helm template`, and write the steps with kubectl.".into())
             }

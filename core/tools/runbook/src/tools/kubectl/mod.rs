@@ -17,6 +17,7 @@ pub mod network;
 use crate::script::packages::package_change;
 use crate::shell::output::Output;
 use crate::shell::{Shell, TIMED_OUT};
+use crate::tools::parts::Pods;
 use crate::words::{clipped, file_name, time};
 use vitrine_core::sim::Target;
 use vitrine_core::sim::kubernetes::{ShellResult, UNSUPPORTED};
@@ -85,7 +86,7 @@ fn advice_on(errors: &str) -> &str {
     hint.or_else(|| ADVICE.iter().find(|it| errors.contains(it.0)).map(|it| it.1)).unwrap_or_default()
 }
 
-impl Shell {
+impl Pods<'_> {
     /// Refuses a program that acts on a server's machine, if the servers are pods.
     pub(super) fn refuse_for_pods(&self, name: &str, args: &[String]) -> Run<()> {
         let acts_on_host = is_in(HOST_PROGRAMS, name.split('.').next().unwrap_or(name))
@@ -144,115 +145,9 @@ impl Shell {
         self.kubectl.pod_names.get(name).map_or(arg.into(), |own| arg.replacen(name, own, 1))
     }
 
-    /// Validates a kubectl command, and dispatches on its subcommand.
-    pub(super) async fn kubectl(&mut self, args: &[String]) -> Run {
-        let args = &args.iter().map(|arg| self.with_simulated_pod(arg)).collect::<Vec<_>>()[..];
-        let rejection = rejection(args);
-        if !self.rehearsal.world.has_pods() && rejection.is_none() {
-            return boxed(|| self.kubectl_without_pods(args)).await;
-        }
-
-        let kubectl_args = &args[..args.iter().position(|arg| arg == "--").unwrap_or(args.len())];
-        kubectl_args.iter().try_for_each(|arg| placeholder_in(arg))?;
-        if let Some(errors) = rejection {
-            return self.report_rejection(errors);
-        }
-
-        let options = Options::of(kubectl_args, GLOBAL_OPTIONS);
-        options.value("n namespace").into_iter().try_for_each(|name| self.use_namespace(name))?;
-        let words = options.rest;
-
-        // A client pod is one that the runbook has started with `kubectl run`.
-        if let Some(client) =
-            words.iter().skip(1).find_map(|word| self.kubectl.clients.get(file_name(word))).cloned()
-        {
-            return boxed(|| self.use_client_pod(client, args)).await;
-        }
-
-        let (args, input) = match words.first().map_or("", String::as_str) {
-            _ if effect(args) == Effect::Execs => return boxed(|| self.exec_in_pod(args)).await,
-            "run" => return boxed(|| self.run_client_pod(args)).await,
-            "port-forward" => return self.forward_ports(args),
-            "cp" => return self.copy_from_pod(args),
-            "apply" | "create" => match self.objects_to_apply(args)? {
-                Some(found) => found,
-                None => return Ok(0),
-            },
-            _ => (args.to_vec(), None),
-        };
-        let is_step = effect(&args) == Effect::Changes;
-        boxed(|| self.run_kubectl(&args, input.as_deref(), is_step)).await
-    }
-
-    /// Runs the simulated kubectl, prints its output and judges its status.
-    async fn run_kubectl(&mut self, args: &[String], input: Option<&str>, is_step: bool) -> Run {
-        let this_command = self.rehearsal.coverage.current;
-        let has_run_before = self.rehearsal.coverage.changed.contains(&this_command);
-        if is_step {
-            self.rehearsal.begin_kubectl();
-        }
-        let words = ["kubectl"].into_iter().chain(args.iter().map(String::as_str)).chain(input);
-        self.rehearsal.secrets.learn_from_words(&words.map(str::to_owned).collect::<Vec<_>>());
-        let result = self.await_kubectl(args, input).await;
-        if is_step {
-            self.rehearsal.end_kubectl();
-        }
-
-        let ShellResult { status, output, errors, .. } = result?;
-        let gap = self.rehearsal.world.shell_gap().filter(|_| status != UNSUPPORTED).cloned();
-        let absent = self.absent_workloads(&errors);
-        if status == UNSUPPORTED || gap.is_some() || !absent.is_empty() {
-            if gap.is_none() && !is_step && lists_other_types(args, self.rehearsal.world.shell_gap()) {
-                return self.run_read_only("kubectl");
-            }
-            if !absent.is_empty() {
-                self.print(&output)?;
-            }
-
-            // A command that was not simulated must not count as one that ran.
-            if !has_run_before && (absent.is_empty() || output.is_empty()) {
-                self.rehearsal.coverage.changed.remove(&this_command);
-            }
-            self.refuse_workloads(&absent)?;
-            return Err(match gap {
-                Some(gap) => format!("{gap} Write what it does with redis-cli."),
-                None => as_sentences(errors.lines().last().unwrap_or_default()),
-            }
-            .into());
-        }
-
-        if output.len() >= 16 * ANSWER_LEN_MAX && self.output_matters() {
-            return Err("This output is too long. Select less with `-o jsonpath` or `--tail`.".into());
-        }
-        if is_step {
-            self.rehearsal.coverage.record_reply(status != 0);
-        }
-        self.connections.answer = Answer { text: format!("{output}{errors}"), error: status != 0 };
-        self.print(&output)?;
-        // A diagnosis may expect a state that the simulation lacks, such as an earlier crash.
-        let verb = Options::of(args, GLOBAL_OPTIONS).rest.into_iter().next().unwrap_or_default();
-        let only_displays = is_in("get describe logs top events", &verb) && !self.output_is_read();
-        self.report_kubectl_errors(&errors, status, if only_displays { Level::Warning } else { Level::Error })
-    }
-
-    /// Reports a command line that kubectl cannot parse. It can never succeed, so it is worth a warning even
-    /// if the script tests or ignores its failure.
-    fn report_rejection(&mut self, errors: String) -> Run {
-        if self.expects_failure() {
-            let text = format!(
-                "kubectl rejects this line: “{}”",
-                clipped(&self.rehearsal.secrets.hide(errors.lines().next().unwrap_or_default()), 1)
-            );
-            self.rehearsal.add_finding(Level::Warning, Topic::Reply, text, advice_on(&errors));
-        }
-        let status = self.report_kubectl_errors(&errors, 1, Level::Error);
-        self.connections.answer = Answer { text: errors, error: true };
-        status
-    }
-
     /// Prints kubectl's standard error. A failure is a finding, unless the script tests or ignores it.
     fn report_kubectl_errors(&mut self, errors: &str, status: i32, level: Level) -> Run {
-        errors.lines().try_for_each(|line| self.print_diagnostic(line))?;
+        errors.lines().try_for_each(|line| self.state.print_diagnostic(line))?;
         if status == 0 {
             return Ok(0);
         }
@@ -262,7 +157,7 @@ impl Shell {
         let cause = clipped(&self.rehearsal.secrets.hide(cause.unwrap_or_default()), 1);
         self.rehearsal.record_output(&cause, 1);
 
-        if !self.expects_failure() {
+        if !self.state.expects_failure() {
             let is_late = errors.contains("timed out") || errors.contains("timeout reached");
             let (why, advice) = if is_late {
                 self.rehearsal.why_pods_wait(errors)
@@ -316,6 +211,118 @@ impl Shell {
 
         self.rehearsal.world.take_terminal_output(terminal);
         Ok(self.rehearsal.world.shell_result(terminal).cloned().unwrap_or_default())
+    }
+}
+
+impl Shell {
+    /// Validates a kubectl command, and dispatches on its subcommand.
+    pub(super) async fn kubectl(&mut self, args: &[String]) -> Run {
+        let args = &args.iter().map(|arg| self.pods().with_simulated_pod(arg)).collect::<Vec<_>>()[..];
+        let rejection = rejection(args);
+        if !self.rehearsal.world.has_pods() && rejection.is_none() {
+            return boxed(|| self.kubectl_without_pods(args)).await;
+        }
+
+        let kubectl_args = &args[..args.iter().position(|arg| arg == "--").unwrap_or(args.len())];
+        kubectl_args.iter().try_for_each(|arg| placeholder_in(arg))?;
+        if let Some(errors) = rejection {
+            return self.report_rejection(errors);
+        }
+
+        let options = Options::of(kubectl_args, GLOBAL_OPTIONS);
+        options.value("n namespace").into_iter().try_for_each(|name| self.pods().use_namespace(name))?;
+        let words = options.rest;
+
+        // A client pod is one that the runbook has started with `kubectl run`.
+        if let Some(client) =
+            words.iter().skip(1).find_map(|word| self.kubectl.clients.get(file_name(word))).cloned()
+        {
+            return boxed(|| self.use_client_pod(client, args)).await;
+        }
+
+        let (args, input) = match words.first().map_or("", String::as_str) {
+            _ if effect(args) == Effect::Execs => return boxed(|| self.exec_in_pod(args)).await,
+            "run" => return boxed(|| self.run_client_pod(args)).await,
+            "port-forward" => return self.pods().forward_ports(args),
+            "cp" => return self.copy_from_pod(args),
+            "apply" | "create" => match self.pods().objects_to_apply(args)? {
+                Some(found) => found,
+                None => return Ok(0),
+            },
+            _ => (args.to_vec(), None),
+        };
+        let is_step = effect(&args) == Effect::Changes;
+        boxed(|| self.run_kubectl(&args, input.as_deref(), is_step)).await
+    }
+
+    /// Runs the simulated kubectl, prints its output and judges its status.
+    async fn run_kubectl(&mut self, args: &[String], input: Option<&str>, is_step: bool) -> Run {
+        let this_command = self.rehearsal.coverage.current;
+        let has_run_before = self.rehearsal.coverage.changed.contains(&this_command);
+        if is_step {
+            self.rehearsal.begin_kubectl();
+        }
+        let words = ["kubectl"].into_iter().chain(args.iter().map(String::as_str)).chain(input);
+        self.rehearsal.secrets.learn_from_words(&words.map(str::to_owned).collect::<Vec<_>>());
+        let result = self.pods().await_kubectl(args, input).await;
+        if is_step {
+            self.rehearsal.end_kubectl();
+        }
+
+        let ShellResult { status, output, errors, .. } = result?;
+        let gap = self.rehearsal.world.shell_gap().filter(|_| status != UNSUPPORTED).cloned();
+        let absent = self.pods().absent_workloads(&errors);
+        if status == UNSUPPORTED || gap.is_some() || !absent.is_empty() {
+            if gap.is_none() && !is_step && lists_other_types(args, self.rehearsal.world.shell_gap()) {
+                return self.run_read_only("kubectl");
+            }
+            if !absent.is_empty() {
+                self.print(&output)?;
+            }
+
+            // A command that was not simulated must not count as one that ran.
+            if !has_run_before && (absent.is_empty() || output.is_empty()) {
+                self.rehearsal.coverage.changed.remove(&this_command);
+            }
+            self.pods().refuse_workloads(&absent)?;
+            return Err(match gap {
+                Some(gap) => format!("{gap} Write what it does with redis-cli."),
+                None => as_sentences(errors.lines().last().unwrap_or_default()),
+            }
+            .into());
+        }
+
+        if output.len() >= 16 * ANSWER_LEN_MAX && self.output_matters() {
+            return Err("This output is too long. Select less with `-o jsonpath` or `--tail`.".into());
+        }
+        if is_step {
+            self.rehearsal.coverage.record_reply(status != 0);
+        }
+        self.connections.answer = Answer { text: format!("{output}{errors}"), error: status != 0 };
+        self.print(&output)?;
+        // A diagnosis may expect a state that the simulation lacks, such as an earlier crash.
+        let verb = Options::of(args, GLOBAL_OPTIONS).rest.into_iter().next().unwrap_or_default();
+        let only_displays = is_in("get describe logs top events", &verb) && !self.output_is_read();
+        self.pods().report_kubectl_errors(
+            &errors,
+            status,
+            if only_displays { Level::Warning } else { Level::Error },
+        )
+    }
+
+    /// Reports a command line that kubectl cannot parse. It can never succeed, so it is worth a warning even
+    /// if the script tests or ignores its failure.
+    fn report_rejection(&mut self, errors: String) -> Run {
+        if self.expects_failure() {
+            let text = format!(
+                "kubectl rejects this line: “{}”",
+                clipped(&self.rehearsal.secrets.hide(errors.lines().next().unwrap_or_default()), 1)
+            );
+            self.rehearsal.add_finding(Level::Warning, Topic::Reply, text, advice_on(&errors));
+        }
+        let status = self.pods().report_kubectl_errors(&errors, 1, Level::Error);
+        self.connections.answer = Answer { text: errors, error: true };
+        status
     }
 }
 

@@ -4,7 +4,9 @@
 //! address. `route` applies any injected DNS fault first, and otherwise resolves the name normally. The check
 //! runs a runbook several times. If a name leads to several pods, each run picks another one.
 
-use crate::shell::{Shell, TIMED_OUT};
+use crate::shell::TIMED_OUT;
+use crate::shell::output;
+use crate::tools::parts::Network;
 use crate::words::{clipped, names};
 use crate::workspace::hosts::{DEFAULT_PORT, is_loopback, node_at, script_container};
 use crate::workspace::localhost::{Listener, listener};
@@ -27,7 +29,7 @@ pub enum Route {
     Failed,
 }
 
-impl Shell {
+impl Network<'_> {
     /// Returns the node that redis-cli connects to. `needs_peers` means that it may also connect to the addresses
     /// that the node reports.
     pub async fn route(&mut self, host: Option<&str>, port: Option<u16>, needs_peers: bool) -> Run<Route> {
@@ -61,7 +63,7 @@ impl Shell {
     fn look_up_under_faults(&self, name: &str, port: u16) -> Result<Option<String>, LookupError> {
         let world = &self.rehearsal.world;
         let shell = self.machines().pod_shell();
-        let here = self.scope.place.as_ref().map(|it| it.nodes[0]);
+        let here = self.state.scope.place.as_ref().map(|it| it.nodes[0]);
         let is_node = world.node_index(name).is_some();
         // /etc/hosts has a pod's own name. The operator's machine has a simulated resolver only for a cluster's names.
         let needs_resolver = match &shell {
@@ -94,11 +96,12 @@ impl Shell {
     /// Routes a connection to a loopback address inside a Docker container. Returns `None` for any other.
     fn route_in_container(&mut self, host: Option<&str>, port: Option<u16>) -> Run<Option<Route>> {
         let host = host.unwrap_or("127.0.0.1");
-        let run = &self.rehearsal;
+        let run = &*self.rehearsal;
         if !is_loopback(host) || run.world.has_pods() {
             return Ok(None);
         }
-        let place = self.scope.place.clone().map_or_else(|| script_container(run), |it| Ok(Some(it)))?;
+        let place =
+            self.state.scope.place.clone().map_or_else(|| script_container(run), |it| Ok(Some(it)))?;
         let Some(place) = place.filter(|it| it.is_container) else { return Ok(None) };
 
         let own = place.nodes[0];
@@ -150,7 +153,7 @@ impl Shell {
 
         let world = &self.rehearsal.world;
         let route_by_name =
-            || node_at(&self.rehearsal, self.scope.place.as_ref(), host, port).map(Route::Node);
+            || node_at(self.rehearsal, self.state.scope.place.as_ref(), host, port).map(Route::Node);
         let shell = self.machines().pod_shell();
         let name = host.unwrap_or("127.0.0.1");
         let target_port = port.unwrap_or(DEFAULT_PORT);
@@ -243,6 +246,6 @@ impl Shell {
 
     pub(super) fn fail_to_connect(&mut self, host: &str, port: u16, why: &str, advice: &str) -> Run<Route> {
         let text = format!("Could not connect to Redis at {}:{port}: {why}", clipped(host, 1));
-        self.fail(text, advice, 1).map(|_| Route::Failed)
+        output::fail(self.state, self.rehearsal, text, advice, 1).map(|_| Route::Failed)
     }
 }
