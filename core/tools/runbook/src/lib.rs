@@ -13,7 +13,8 @@
 //! different timing and keeps the worst report. `audit` then compares failure audits before and after.
 //!
 //! A module imports only from those below it, in the order of `tests/layers.rs`. So the state of `judge` is in
-//! `observed`, and that of `tools` in `workspace`. Their code adds methods to `Rehearsal` and to `Shell`.
+//! `observed`, and that of `tools` in `workspace`. Their code adds methods to `Rehearsal`, and to the parts of
+//! `Shell` in `tools::parts`.
 //!
 //! Nothing is really executed: every command is translated into simulator actions, so a run is also a
 //! scenario.

@@ -1,11 +1,12 @@
 //! The external programs of a runbook, such as redis-cli, Docker and `cp`. Each is translated into simulator
 //! actions; none is really executed.
 //!
-//! `Shell::tool` dispatches on the program's name, and the submodules add its methods. A tool has three kinds
-//! of result:
+//! `Shell::tool` dispatches on the program's name. Most of a tool is methods of the types in `parts`, which borrow
+//! only the state that they need. A method of `Shell` is for what combines several parts, stops a server or runs a
+//! nested command. A tool has three kinds of result:
 //!
 //! - `Ok` has its exit status.
-//! - `Shell::fail` reports that the real program would fail too.
+//! - `output::fail` reports that the real program would fail too.
 //! - An `Err` with a text means that the command cannot be simulated, which makes the check incomplete.
 //!
 //! Options are listed in strings: `"w wrap"` means `-w` or `--wrap`.

@@ -26,7 +26,7 @@ impl Software<'_> {
 
     /// Returns whether a node's package was removed: that of the product in `name`, or else of its own.
     pub(super) fn lacks_package(&self, node: NodeId, name: &str) -> bool {
-        let upgrades = &self.upgrades;
+        let upgrades = self.upgrades;
         let runs_valkey = self.installed_release(node).is_valkey;
         let is_valkey = name.contains("valkey") || (runs_valkey && !name.contains("redis"));
         // If the node has started since the removal, as by `:restart`, assume that its server was installed
@@ -118,13 +118,8 @@ impl Servers<'_> {
             clipped(name, 1),
             self.rehearsal.name(node)
         );
-        Some(output::fail(
-            self.state,
-            self.rehearsal,
-            text,
-            "Install the package first. For a server that is installed another way, write `:restart NODE as VERSION`.",
-            status,
-        ))
+        let advice = "Install the package first. For a server that is installed another way, write `:restart NODE as VERSION`.";
+        Some(output::fail(self.state, self.rehearsal, text, advice, status))
     }
 
     /// Refuses a program that usually leaves the servers alone, if these arguments affect one in a way that is not simulated.

@@ -1,6 +1,6 @@
 //! A script's state outside the servers: where it is logged in, its files and its connections.
 //!
-//! The shell owns this state, and `tools` changes it.
+//! The shell owns this state, and lends it to the parts in `tools`.
 
 pub mod connections;
 pub mod files;

@@ -55,14 +55,8 @@ impl Product {
                 (Product::Redis, _) => {
                     let text = Refusal::Unknown(arg.clone()).to_string();
                     let instead = option.map_or("Remove it".into(), |it| format!("Write `{it}`"));
-                    return output::fail(
-                        state,
-                        rehearsal,
-                        text,
-                        &format!("Only Valkey's client has this option. {instead}."),
-                        1,
-                    )
-                    .map(Some);
+                    let advice = format!("Only Valkey's client has this option. {instead}.");
+                    return output::fail(state, rehearsal, text, &advice, 1).map(Some);
                 }
                 (_, None) => {
                     return Err(format!("`{ATOMIC}` is not simulated. Send `CLUSTER MIGRATESLOTS`, or remove the option to move the slots key by key.").into());

@@ -139,13 +139,14 @@ impl Client for Call<'_> {
 
     async fn open(&mut self, options: &mut Invocation) -> Run<Option<i32>> {
         let shell = &mut *self.shell;
-        let product = shell.software().client_product(self.program);
-        if let Some(status) = product.translate_valkey_options(
-            &mut shell.state,
-            &mut shell.rehearsal,
-            self.program,
-            &mut options.manager,
-        )? {
+        if !options.manager.is_empty()
+            && let Some(status) = shell.software().client_product(self.program).translate_valkey_options(
+                &mut shell.state,
+                &mut shell.rehearsal,
+                self.program,
+                &mut options.manager,
+            )?
+        {
             return Ok(Some(status));
         }
         if options.uses_tls {
