@@ -166,3 +166,14 @@ fn subsystems_add_no_methods_to_the_sessions_engine() {
     let coordinators = ["begin", "cover", "lesson/mod", "lines", "mod", "pace", "terminals", "travel"];
     assert_eq!(files, coordinators.map(|name| format!("core/playground/session/src/engine/{name}.rs")));
 }
+
+/// A method of the shell can touch all of a script's state. Add it to a type of `tools/parts.rs` instead.
+#[test]
+fn few_files_add_methods_to_the_runbooks_shell() {
+    // This also counts the files that only implement a trait.
+    let files = files_with_methods("core/tools/runbook/src", " Shell {");
+    assert!(
+        (1..=23).contains(&files.len()),
+        "the shell's methods are spread over too many files: {files:#?}"
+    );
+}
