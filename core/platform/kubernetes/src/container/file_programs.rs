@@ -143,6 +143,11 @@ impl FileSystem for ContainerFiles<'_> {
         Ok(Some(Vec::from_iter(self.process.entries(&self.process.absolute(folder)))))
     }
 
+    /// Up to model 4, `mv` merges two folders.
+    fn has_contents(&mut self, folder: &str) -> Run<bool> {
+        Ok(self.process.follows_gnu() && !self.process.entries(&self.process.absolute(folder)).is_empty())
+    }
+
     /// An empty folder is copied with the hidden file that keeps it.
     fn paths_below(&mut self, folder: &str) -> Run<Vec<String>> {
         let process = &*self.process;

@@ -32,7 +32,10 @@ pub fn run(files: &mut ContainerFiles<'_>, args: &[String]) -> Run {
         }
         "mktemp" => {
             options.only(program, "d t q")?;
-            for template in &mut operands {
+            if operands.is_empty() {
+                operands.push("/tmp/tmp.XXXXXX".to_owned());
+            }
+            for template in operands.iter_mut().filter(|template| !template.ends_with("XXX")) {
                 *template = format!("{}XXX", template.trim_end_matches('X'));
             }
             &[("d", "-d"), ("t", "-t")]

@@ -24,6 +24,8 @@ pub struct TerminalFiles<'a> {
     program: &'a str,
     /// Every file and folder by its path on the host. A change discards it.
     tree: Option<OrdMap<String, Entry>>,
+    /// Where each relative operand of a copy was found. The paths below it must be in the same place.
+    operands: Vec<(String, String)>,
 }
 
 impl Shell {
@@ -59,7 +61,7 @@ fn tree_of(shell: &Shell) -> OrdMap<String, Entry> {
 
 impl<'a> TerminalFiles<'a> {
     pub fn new(shell: &'a mut Shell, program: &'a str) -> TerminalFiles<'a> {
-        TerminalFiles { shell, program, tree: None }
+        TerminalFiles { shell, program, tree: None, operands: Vec::new() }
     }
 
     fn tree(&mut self) -> &OrdMap<String, Entry> {
@@ -78,6 +80,13 @@ impl<'a> TerminalFiles<'a> {
 
     /// Returns the host's path. The programs that use existing paths also look in the parent folders.
     fn locate(&mut self, path: &str) -> String {
+        let in_operand = |(typed, found): &(String, String)| {
+            Some(join(found, inside(path, typed)?.trim_start_matches('/')))
+        };
+        if let Some(found) = self.operands.iter().rev().find_map(in_operand) {
+            return found;
+        }
+
         let here = self.shell.absolute(path);
         let looks_above = self.is_copy() || matches!(self.program, "cd" | "du" | "ls");
         if looks_above && !self.tree().contains_key(&here) { self.shell.find(path) } else { here }
@@ -91,6 +100,14 @@ impl<'a> TerminalFiles<'a> {
 
     fn entry_at(&mut self, path: &str) -> Entry {
         let located = self.locate(path);
+        let is_new_operand = self.is_copy()
+            && self.shell.scope.place.is_none()
+            && !path.is_empty()
+            && !path.starts_with('/')
+            && self.operands.iter().all(|(typed, _)| !is_within(path, typed));
+        if is_new_operand {
+            self.operands.push((path.to_owned(), located.clone()));
+        }
         self.tree().get(&located).copied().filter(|_| !path.is_empty()).unwrap_or(Entry::Missing)
     }
 
@@ -138,7 +155,7 @@ impl FileSystem for TerminalFiles<'_> {
 
     fn guess(&mut self, path: &str, question: Question) -> Run<bool> {
         if question != Question::IsFolder {
-            return Ok(false);
+            return Ok(path.ends_with('/'));
         }
         let located = self.locate(path);
         self.change().make_folder(&located)?;

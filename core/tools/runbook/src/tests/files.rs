@@ -41,19 +41,47 @@ fn a_folder_goes_into_an_existing_one() {
     }
 }
 
+/// Returns whether these steps restore the data folder's backup in /backup, while A1 is stopped.
+fn restores(steps: &str) -> bool {
+    let text = format!(
+        "ssh A1\nsystemctl stop redis; cp -r /data /backup; systemctl start redis\nsleep 1\n\
+         systemctl stop redis\n{steps}\nsystemctl start redis"
+    );
+    let inputs = Inputs { goal: Some("restore".parse().unwrap()), ..single_run(Pace::Script) };
+    let report = finish(Check::new(&world(AOF), &text, inputs).unwrap());
+    assert!(report.complete, "{report}");
+    report.ok
+}
+
 #[test]
-fn an_aof_folder_that_lands_inside_the_old_one_restores_nothing() {
-    let restore = |steps: &str| {
-        let text = format!(
-            "ssh A1\nsystemctl stop redis; cp -r /data/appendonlydir /backup/; systemctl start redis\nsleep 1\n\
-             systemctl stop redis\n{steps}\nsystemctl start redis"
-        );
-        let inputs = Inputs { goal: Some("restore".parse().unwrap()), ..single_run(Pace::Script) };
-        finish(Check::new(&world(AOF), &text, inputs).unwrap()).ok
-    };
-    assert!(restore("rm -r /data/appendonlydir; cp -r /backup/appendonlydir /data/appendonlydir"));
-    assert!(restore("rm -r /data/appendonlydir; cp -r /backup/appendonlydir /data"));
-    assert!(!restore("cp -r /backup/appendonlydir /data/appendonlydir"));
+fn a_copy_takes_the_place_of_a_removed_folder() {
+    for steps in [
+        "rm -r /data/appendonlydir; cp -r /backup/appendonlydir /data/appendonlydir",
+        "rm -r /data/appendonlydir; cp -r /backup/appendonlydir/ /data/appendonlydir/",
+        "rm -r /data/appendonlydir; cp -r /backup/appendonlydir /data",
+        "rm -r /data; mv /backup /data",
+        "mv /data /old; cp -a /backup /data",
+    ] {
+        assert!(restores(steps), "{steps}");
+    }
+}
+
+#[test]
+fn a_folder_that_lands_inside_the_old_one_restores_nothing() {
+    for steps in [
+        "cp -r /backup/appendonlydir /data/appendonlydir",
+        "rm /data/appendonlydir/*; cp -r /backup/appendonlydir /data/appendonlydir",
+        "rm -r /data/*; cp -r /backup /data",
+        "mv /backup/appendonlydir /data/",
+    ] {
+        assert!(!restores(steps), "{steps}");
+    }
+}
+
+#[test]
+fn what_the_check_only_guesses_does_not_fail_a_script() {
+    assert!(backs_up(ONE, "ls -l /data/appendonlydir; cp /data/dump.rdb /backup/"));
+    assert!(backs_up(ONE, "cp /data/appendonly.aof /b/2027.01 || true; cp /data/dump.rdb /b/2027.01/"));
 }
 
 #[test]

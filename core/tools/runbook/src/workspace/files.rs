@@ -19,6 +19,15 @@ pub enum Entry {
     NewFolder,
 }
 
+/// A folder in which a server stores files.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ServerFolder {
+    /// Its `dir`.
+    Data,
+    /// Its `appenddirname`.
+    Aof,
+}
+
 /// The content of a file that the script has created.
 #[derive(Clone)]
 pub enum FileContent {
@@ -45,6 +54,9 @@ pub struct Files {
     pub created: OrdMap<FileKey, FileContent>,
     /// The folders that it has created, and the paths that it has removed.
     pub entries: OrdMap<FileKey, Entry>,
+    /// The folders of servers that it has removed or emptied, and whether each exists. A node's disk has only
+    /// files.
+    pub server_folders: OrdMap<(NodeId, ServerFolder), bool>,
     /// The most recent glob patterns that the shell passed unexpanded to a program.
     pub patterns: Vec<FileKey>,
     /// A counter that makes the paths of copies unique.

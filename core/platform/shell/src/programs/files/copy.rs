@@ -4,7 +4,7 @@ use super::lookup::walk;
 use super::remove::remove_path;
 use super::{Entry, FileError, FileSystem, Problem, Question, child, expand_all};
 use crate::Run;
-use crate::errno::{BUSY, IS_DIRECTORY, NOT_DIRECTORY, NOT_FOUND, READ_ONLY};
+use crate::errno::{BUSY, IS_DIRECTORY, NOT_DIRECTORY, NOT_EMPTY, NOT_FOUND, READ_ONLY};
 use crate::options::Options;
 use crate::path::file_name;
 
@@ -33,8 +33,25 @@ pub struct CopyCall<'a> {
 /// The last operand.
 struct Target<'a> {
     path: &'a str,
-    /// Whether it has to be a folder, as in `cp a b dir` and `cp a dir/`.
-    needs_folder: bool,
+    has_several_sources: bool,
+}
+
+impl Target<'_> {
+    /// Returns whether it cannot be a file's name, as in `cp a b dir` and `cp a dir/`.
+    fn needs_folder(&self) -> bool {
+        self.has_several_sources || self.path.ends_with('/')
+    }
+
+    /// Returns whether a source goes into it. Otherwise it is the name of the copy.
+    fn takes(&self, files: &mut dyn FileSystem, is_folder: bool) -> Run<bool> {
+        Ok(match files.target_entry(self.path)? {
+            Entry::Folder => true,
+            Entry::Missing | Entry::File(_) => false,
+            Entry::Unknown if self.has_several_sources => true,
+            Entry::Unknown if is_folder => files.guess(self.path, Question::TargetExists)?,
+            Entry::Unknown => self.needs_folder() || files.guess(self.path, Question::IsTargetFolder)?,
+        })
+    }
 }
 
 /// Returns the folder part of a path, if it has one.
@@ -75,7 +92,7 @@ impl<'a> CopyCall<'a> {
         }
 
         let sources = expand_all(files, sources)?;
-        let target = Target { path, needs_folder: sources.len() > 1 || path.ends_with('/') };
+        let target = Target { path, has_several_sources: sources.len() > 1 };
         let mut status = 0;
         for source in &sources {
             files.spend(files.operand_cost())?;
@@ -97,13 +114,7 @@ impl<'a> CopyCall<'a> {
             return self.report(files, source, Problem::NotRecursive);
         }
 
-        // The copy goes into the target if that is a folder. Otherwise the target is its name.
-        let is_into = match files.target_entry(target.path)? {
-            Entry::Folder => true,
-            Entry::Unknown if target.needs_folder => true,
-            Entry::Unknown => !is_folder && files.guess(target.path, Question::IsTargetFolder)?,
-            Entry::Missing | Entry::File(_) => false,
-        };
+        let is_into = target.takes(files, is_folder)?;
         let copy = if is_into { child(target.path, file_name(source)) } else { target.path.to_owned() };
 
         if files.is_within(&copy, source) {
@@ -113,8 +124,8 @@ impl<'a> CopyCall<'a> {
         let obstacle = match files.why_unwritable(&copy) {
             _ if target.path.is_empty() => Some(NOT_FOUND),
             why @ Some(BUSY | READ_ONLY) => why,
-            _ if target.needs_folder && !is_into && !is_folder => Some(NOT_DIRECTORY),
-            // Two folders are merged.
+            _ if target.needs_folder() && !is_into && !is_folder => Some(NOT_DIRECTORY),
+            // A folder may be copied onto another one.
             Some(IS_DIRECTORY) if is_folder => None,
             why => why,
         };
@@ -123,6 +134,14 @@ impl<'a> CopyCall<'a> {
         }
         if self.keeps(files, &copy)? {
             return Ok(0);
+        }
+        // Unlike `cp`, `mv` does not merge two folders.
+        if self.program == "mv" && is_folder && files.has_contents(&copy)? {
+            return if self.keeps_old_files {
+                Ok(0)
+            } else {
+                self.report(files, &copy, Problem::Target(NOT_EMPTY))
+            };
         }
 
         let lines =

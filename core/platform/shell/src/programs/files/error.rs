@@ -53,6 +53,7 @@ impl fmt::Display for FileError<'_> {
                 "touch" => write!(f, "cannot touch '{path}': {why}"),
                 _ => write!(f, "cannot stat '{path}': {why}"),
             },
+            Problem::Target(why) if *program == "mv" => write!(f, "cannot move to '{path}': {why}"),
             Problem::Target(why) => write!(f, "cannot create regular file '{path}': {why}"),
             Problem::Unremovable(why) => write!(f, "cannot remove '{path}': {why}"),
             Problem::NotRecursive => write!(f, "-r not specified; omitting directory '{path}'"),

@@ -43,6 +43,8 @@ pub enum Question {
     IsFolder,
     /// Is it a folder to copy a file into? Otherwise it is the name of the copy.
     IsTargetFolder,
+    /// Does the target of a folder's copy exist? Then the copy goes into it.
+    TargetExists,
 }
 
 /// A host's files, for the run of one program. Paths are as the user has written them.
@@ -66,6 +68,11 @@ pub trait FileSystem {
 
     /// Returns the sorted names in a folder, or `None` if it may have others.
     fn names_in(&mut self, folder: &str) -> Run<Option<Vec<String>>>;
+
+    /// Returns whether a folder is known to contain something, so that `mv` cannot replace it.
+    fn has_contents(&mut self, folder: &str) -> Run<bool> {
+        Ok(self.names_in(folder)?.is_some_and(|names| !names.is_empty()))
+    }
 
     /// Returns the relative paths of the files to copy with a folder. One that is empty or ends with `/` is a
     /// folder.

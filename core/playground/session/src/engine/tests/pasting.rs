@@ -598,3 +598,10 @@ fn redis_server_reads_nested_includes_and_its_input() {
     );
     says(engine, "redis-server -p 6402", "!redis-server has no option `-p`");
 }
+
+#[test]
+fn a_copy_into_the_working_directory_leaves_a_parents_folder_alone() {
+    let engine = &mut single();
+    paste(engine, "mkdir -p backup a/backup b; echo old > backup/f; echo new > a/backup/f; cd b");
+    assert_eq!(paste(engine, "cp -r ../a/backup .; cat ~/backup/f ~/b/backup/f"), "old\nnew");
+}

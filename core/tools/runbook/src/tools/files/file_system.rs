@@ -13,14 +13,14 @@ use super::disks::Source;
 use crate::shell::Shell;
 use crate::shell::output::Output;
 use crate::words::{clipped, file_name};
-use crate::workspace::files::{Entry as Record, FileContent};
+use crate::workspace::files::{Entry as Record, FileContent, ServerFolder};
 use crate::workspace::location::{HOME, Location, parent};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::model::Mount;
 use vitrine_report::NodeId;
 use vitrine_report::runbook::Topic;
 use vitrine_shell::Run;
-use vitrine_shell::errno::{Errno, NOT_FOUND, READ_ONLY};
+use vitrine_shell::errno::{Errno, NOT_EMPTY, NOT_FOUND, READ_ONLY};
 use vitrine_shell::path::is_within;
 use vitrine_shell::programs::files::{Entry, FileError, FileSystem, Problem, Question, matching_names};
 
@@ -89,6 +89,40 @@ impl<'a> RunbookFiles<'a> {
             Some(_) => Entry::Missing,
             None => Entry::Unknown,
         }
+    }
+
+    /// Returns the folder of a server that a path names.
+    fn server_folder(&self, data: &DataPath) -> Option<ServerFolder> {
+        if data.pattern == "*" {
+            return Some(ServerFolder::Data);
+        }
+        let is_aof =
+            data.inner.is_none() && data.pattern == self.shell.paths().config_of(data.node).appenddirname;
+        is_aof.then_some(ServerFolder::Aof)
+    }
+
+    /// Returns whether a path names a folder of a server that exists, although it may have no files.
+    fn is_server_folder(&self, data: &DataPath) -> bool {
+        self.server_folder(data).is_some_and(|folder| {
+            let recorded = self.shell.files.server_folders.get(&(data.node, folder));
+            recorded.copied().unwrap_or(folder == ServerFolder::Data)
+        })
+    }
+
+    /// Records which of a server's folders are left after a path is removed.
+    fn record_removal(&mut self, path: &str, location: &Location, data: &DataPath) {
+        // A container's data folder is a mount point, which stays.
+        let stays = path.ends_with(['*', '.'])
+            || location.is_in_container()
+            || self.shell.rehearsal.containers.helper.is_some();
+        let changes: &[_] = match self.server_folder(data) {
+            Some(ServerFolder::Data) => &[(ServerFolder::Data, stays), (ServerFolder::Aof, false)],
+            Some(ServerFolder::Aof) => &[(ServerFolder::Aof, false)],
+            None if data.inner.is_some() => &[(ServerFolder::Aof, true)],
+            None => &[],
+        };
+        let changes = changes.iter().map(|&(folder, exists)| ((data.node, folder), exists));
+        self.shell.files.server_folders.extend(changes);
     }
 
     /// Returns what a node has at a path in its data folder.
@@ -170,7 +204,12 @@ impl<'a> RunbookFiles<'a> {
         if is_into {
             copy = copy.child(file_name(&from.path));
         }
-        if self.shell.paths().entry(&copy).is_none() && self.shell.paths().data_at(&copy) == Ok(None) {
+        // Any other name may be that of a folder after all.
+        let is_file = is_into || [".rdb", ".aof"].iter().any(|end| file_name(&copy.path).contains(end));
+        if is_file
+            && self.shell.paths().entry(&copy).is_none()
+            && self.shell.paths().data_at(&copy) == Ok(None)
+        {
             self.shell.disks().set_entry(&copy, Record::Missing)?;
         }
         Ok(self.shell.file_programs().report_missing_file(data.node, &from.path))
@@ -205,18 +244,23 @@ impl FileSystem for RunbookFiles<'_> {
             // The report then says that the node has no such file.
             self.removed.entry(data.node).or_default();
         }
-        // An empty data folder exists, but a copy of it is no backup.
-        let is_data_folder = data.pattern == "*" && !path.ends_with('*') && self.purpose != Purpose::Copy;
+        // An empty folder exists, but a copy of it is no backup.
+        let is_data_folder =
+            self.is_server_folder(&data) && !path.ends_with('*') && self.purpose != Purpose::Copy;
         let has_own_files = !self.shell.files.paths_below(&location.key()).is_empty();
-        Ok(if is_data_folder || has_own_files { Entry::Folder } else { entry })
+        Ok(match entry {
+            _ if is_data_folder || has_own_files => Entry::Folder,
+            // The real server may have saved before, so a mere listing must not fail the script.
+            Entry::Missing if self.purpose == Purpose::Display => Entry::Unknown,
+            entry => entry,
+        })
     }
 
     fn target_entry(&mut self, path: &str) -> Run<Entry> {
         let location = self.locate(path)?;
         Ok(match (self.recorded(&location), self.shell.paths().data_at(&location).unwrap_or(None)) {
             (recorded @ (Entry::File(_) | Entry::Folder), _) => recorded,
-            (_, Some(data)) if data.pattern == "*" => Entry::Folder,
-            // A disk has no empty folders, so the AOF's folder may exist without files.
+            (_, Some(data)) if self.is_server_folder(&data) => Entry::Folder,
             (_, Some(data)) if self.on_disk(&data) != Entry::Missing => self.on_disk(&data),
             _ if self.is_surely_missing(&location) => Entry::Missing,
             _ => Entry::Unknown,
@@ -239,6 +283,11 @@ impl FileSystem for RunbookFiles<'_> {
             Question::IsFree if is_tested => refuse("mkdir -p"),
             Question::IsFree => self.shell.disks().set_entry(&location, Record::Missing).map(|()| true),
             Question::IsFolder => self.guess_folder(path),
+            // `target_entry` has found the folders of servers that exist.
+            Question::TargetExists => {
+                Ok(path.ends_with(['/', '.'])
+                    && !matches!(self.shell.paths().data_at(&location), Ok(Some(_))))
+            }
             // A name without an extension is taken to be a folder.
             Question::IsTargetFolder => Ok(path.ends_with('.')
                 || !file_name(&location.path).contains('.') && self.recorded(&location) != Entry::Missing),
@@ -287,6 +336,10 @@ impl FileSystem for RunbookFiles<'_> {
         Ok((is_complete || self.purpose == Purpose::Display).then(|| self.known_names(&location)))
     }
 
+    fn has_contents(&mut self, folder: &str) -> Run<bool> {
+        Ok(!self.known_names(&self.locate(folder)?).is_empty())
+    }
+
     fn paths_below(&mut self, folder: &str) -> Run<Vec<String>> {
         let location = self.locate(folder)?;
         let paths = [self.data_below(&location), self.shell.files.paths_below(&location.key())].concat();
@@ -322,8 +375,14 @@ impl FileSystem for RunbookFiles<'_> {
 
     fn make_folder(&mut self, path: &str) -> Run<()> {
         let location = self.locate(path)?;
-        if self.shell.paths().data_at(&location) != Ok(None) {
-            return Ok(());
+        match self.shell.paths().data_at(&location) {
+            Ok(None) => {}
+            Ok(Some(data)) => {
+                let folder = self.server_folder(&data).map(|folder| ((data.node, folder), true));
+                self.shell.files.server_folders.extend(folder);
+                return Ok(());
+            }
+            Err(_) => return Ok(()),
         }
         self.made_folders.push(location.clone());
         match self.shell.paths().entry(&location) {
@@ -372,6 +431,7 @@ impl FileSystem for RunbookFiles<'_> {
                 if data.pattern == "*" {
                     self.shell.disks().remove_created(&location.child("*"))?;
                 }
+                self.record_removal(path, &location, &data);
                 let files = self.shell.paths().files_of(&data);
                 self.removed.entry(data.node).or_default().extend(files);
             }
@@ -426,6 +486,7 @@ impl FileSystem for RunbookFiles<'_> {
             Problem::NotRecursive => None,
             Problem::SameFile(_) => Some("Give the copy another name, or check for an empty variable."),
             Problem::Target(READ_ONLY) | Problem::Unremovable(_) => Some("Mount the folder without `ro`."),
+            Problem::Target(NOT_EMPTY) => Some("Remove the old folder first."),
             Problem::Target(_) => Some("Create the folder first, or check for an empty variable."),
         };
         match advice {
