@@ -7,13 +7,15 @@ use super::exec::variables_of;
 use serde::{Deserialize, Serialize};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::model::{Mount, MountSource};
-use vitrine_import::path::join;
+use vitrine_import::path::{is_within, join};
 use vitrine_shell::options::Options;
 
 /// The first port of the host that Docker assigns by itself.
 pub const EPHEMERAL_PORT: u16 = 32768;
 /// The port that `-P` publishes, because the images expose it.
 const EXPOSED_PORT: &str = "6379";
+/// The home directory of the user, who is root on every host.
+const HOME: &str = "/root";
 
 /// What a new container is to be. A text is empty if its option is absent.
 #[derive(Clone, Default)]
@@ -167,6 +169,8 @@ fn mount(host: &dyn Containers, source: &str, target: &str, is_read_only: bool) 
     let source = match source {
         "" => MountSource::Anonymous,
         path if path.starts_with(['/', '.']) => MountSource::Host(host.full_path(path)),
+        // bash expands `~:/backup` too, and a user's input may have a `~`.
+        path if is_within(path, "~") => MountSource::Host(host.full_path(&path.replacen('~', HOME, 1))),
         name => {
             check_name(name)?;
             MountSource::Volume(host.volume_named(name)?)

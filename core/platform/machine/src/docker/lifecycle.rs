@@ -26,6 +26,8 @@ pub fn grace_of(options: &Options<'_>) -> Run<Grace> {
 struct Selection {
     /// Those that the verb applies to.
     targets: Vec<Description>,
+    /// How many targets each operand of `docker` has added.
+    counts: Vec<usize>,
     /// Those that it skips.
     skipped: Vec<Description>,
     /// The lines that confirm the change.
@@ -95,13 +97,18 @@ impl Selection {
         found: Vec<Description>,
         options: &Options<'_>,
     ) -> Run<()> {
+        // The container runs as long as one of its servers does.
+        let is_up = found.iter().any(|it| it.status.is_up());
         let mut error = found.is_empty().then(|| DockerError::NoSuchContainer(name.to_owned()));
+        let earlier = self.targets.len();
         for container in found {
             match obstacle(verb, &container, options) {
+                Some(DockerError::NotRunning(_)) if is_up => {}
                 Some(obstacle) => error = Some(obstacle),
                 None => self.targets.push(container),
             }
         }
+        self.counts.push(self.targets.len() - earlier);
 
         match error {
             None => self.confirmations.push(name.to_owned()),
@@ -177,7 +184,11 @@ pub(super) async fn run(
 
     // `docker restart` takes one container after the other. All other commands take them together.
     let is_sequential = frontend == Frontend::Docker && verb == "restart";
-    for group in selection.targets.chunk_by(|a, b| !is_sequential || a.name == b.name) {
+    let counts = if is_sequential { selection.counts.clone() } else { vec![selection.targets.len()] };
+    let mut remaining = &selection.targets[..];
+    for count in counts.into_iter().filter(|count| *count > 0) {
+        let (group, later) = remaining.split_at(count);
+        remaining = later;
         let those =
             |fits: fn(&Description) -> bool| Vec::from_iter(group.iter().filter(|it| fits(it)).cloned());
         if stops {

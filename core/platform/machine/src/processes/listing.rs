@@ -21,10 +21,15 @@ pub(super) struct Process {
 
 impl Process {
     /// Returns `None` if the node has no process.
-    pub fn of(world: &World, node: NodeId, shows_address: bool) -> Option<Process> {
+    pub fn of(
+        world: &World,
+        node: NodeId,
+        sentinel_program: &'static str,
+        shows_address: bool,
+    ) -> Option<Process> {
         let entry = world.node_entry(node).filter(|entry| entry.process.has_process())?;
         let (name, mode) = match world.node_at(node) {
-            _ if world.program_of(node) == Some(ProgramKind::Sentinel) => ("redis-sentinel", " [sentinel]"),
+            _ if world.program_of(node) == Some(ProgramKind::Sentinel) => (sentinel_program, " [sentinel]"),
             Some(server) if server.config().cluster_enabled => ("redis-server", " [cluster]"),
             _ => ("redis-server", ""),
         };
@@ -36,7 +41,10 @@ impl Process {
 /// Returns the processes of those nodes that have one.
 pub(super) fn processes<H: Processes>(host: &H, nodes: &[NodeId]) -> Vec<Process> {
     let world = host.simulation();
-    nodes.iter().filter_map(|&node| Process::of(&world, node, H::IS_INTERACTIVE)).collect()
+    nodes
+        .iter()
+        .filter_map(|&node| Process::of(&world, node, host.sentinel_program(), H::IS_INTERACTIVE))
+        .collect()
 }
 
 #[derive(Clone, Copy)]

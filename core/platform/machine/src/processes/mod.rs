@@ -70,6 +70,11 @@ pub trait Processes: Host {
     /// (<https://docs.docker.com/reference/cli/docker/container/stop/>).
     fn misses_sigterm(&self, node: NodeId) -> bool;
 
+    /// Returns the program that runs a Sentinel. `redis-server --sentinel` keeps its own name.
+    fn sentinel_program(&self) -> &'static str {
+        "redis-sentinel"
+    }
+
     /// Reports an event.
     fn report(&mut self, event: Event<'_>);
 }

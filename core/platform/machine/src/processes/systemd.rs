@@ -193,7 +193,7 @@ impl Unit {
             Some(Life::Exited { code: 0 } | Life::PowerLost) | None => ("inactive", "dead"),
             Some(_) => ("failed", "failed"),
         };
-        Unit { state, substate, process: Process::of(world, node, false) }
+        Unit { state, substate, process: Process::of(world, node, "redis-sentinel", false) }
     }
 
     /// Returns the lines of `status` that the simulation can fill in.

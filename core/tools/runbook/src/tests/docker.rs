@@ -301,3 +301,31 @@ fn an_upgrade_can_check_the_image_first() {
     let report = finish(Check::new(&project("name: shop", NAMED), text, inputs).unwrap());
     assert!(report.ok, "{report}");
 }
+
+#[test]
+fn a_container_with_two_servers_runs_while_one_does() {
+    let two = "command: sh -c 'redis-server --port 7001 --dbfilename a.rdb --daemonize yes; redis-server --port 7002'";
+    let text = "set -e; docker exec kv redis-cli -p 7001 shutdown; docker kill kv; docker start kv";
+    let report = check_on(&project("name: shop", two), text, &[]);
+    assert!(report.complete && !report.to_string().contains("exits here"), "{report}");
+}
+
+#[test]
+fn an_unrelated_service_does_not_hide_a_container_that_compose_lacks() {
+    let text = "docker run -d --name t redis:7.2\ndocker compose stop app t";
+    let report = check_on(&project("name: shop", NAMED), text, &["app=unrelated"]);
+    assert_finding(&report, 2, Topic::Unchecked, "Compose does not manage");
+}
+
+#[test]
+fn the_home_directory_is_mounted_and_bound_addresses_are_unknown() {
+    assert_verdicts(&[
+        (NAMED, "docker run --rm -v ~:/h -v shop_store:/data alpine ls /data", Verdict::Passed, ""),
+        (
+            "ports: ['127.0.0.1:6379:6379']",
+            "! docker ps | grep -q 0.0.0.0:6379",
+            Verdict::Incomplete,
+            "bound to",
+        ),
+    ]);
+}

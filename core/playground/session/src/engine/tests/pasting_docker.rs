@@ -287,3 +287,11 @@ fn docker_cp_copies_a_folder() {
     works(engine, "docker cp shop:/data copy");
     assert_eq!(paste(engine, "ls copy"), "dump.rdb");
 }
+
+#[test]
+fn a_misspelled_service_stops_compose_before_it_removes_anything() {
+    let engine = &mut single();
+    paste(engine, "printf 'services:\\n  db:\\n    image: redis\\n' > compose.yaml; docker compose up -d");
+    says(engine, "docker compose rm -sf db typo", "typo");
+    says(engine, "docker compose exec db redis-cli ping", "PONG");
+}

@@ -74,7 +74,12 @@ impl Session<'_> {
 
         shell.workspace.borrow_mut().starts.has_used_docker |= is_compose || matches!(verb, "run" | "create");
         if is_compose {
-            self.project = Some(shell.load_project(&line.globals())?);
+            let project = shell.load_project(&line.globals())?;
+            // Compose checks all names before it changes a container.
+            if matches!(verb, "start" | "stop" | "restart" | "kill" | "pause" | "unpause" | "rm" | "down") {
+                shell.containers_of(&project, &line.options().rest)?;
+            }
+            self.project = Some(project);
         }
         match (line.frontend, verb) {
             (Frontend::Compose, "pull" | "build") => {

@@ -58,6 +58,11 @@ impl Shell {
             "down" if other_definitions.is_some() => {
                 self.servers().report_other_definitions(other_definitions)
             }
+            "ps" if self.output_matters() && self.rehearsal.mentions("0.0.0.0:") => {
+                return Err(
+                    "The addresses that ports are bound to are not known here. Remove this test.".into()
+                );
+            }
             "ps" => self.connections.has_listed_containers |= self.output_matters(),
             "logs" if options.only("", "n tail no-color").is_err() => {
                 // The names must still be known.
@@ -80,6 +85,13 @@ impl Shell {
 
         for (_, allowed) in ALLOWED_OPTIONS.iter().filter(|(verbs, _)| is_in(verbs, &line.verb)) {
             options.only(&line.command(), allowed)?;
+        }
+        // A name that the user has declared unrelated must not hide this refusal.
+        if line.frontend == Frontend::Compose && is_in(CHANGING_VERBS, &line.verb) {
+            for name in &options.rest {
+                let nodes = self.machines().containers(line.frontend, std::slice::from_ref(name));
+                self.machines().require_managed(&nodes.unwrap_or_default())?;
+            }
         }
         docker::run(&mut Docker { shell: self, line: &line }, &line).await
     }

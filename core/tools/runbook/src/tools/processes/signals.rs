@@ -32,6 +32,11 @@ impl Processes for Shell {
         self.rehearsal.container(node).misses_sigterm
     }
 
+    /// The setup does not tell, so the check trusts the name that the script uses.
+    fn sentinel_program(&self) -> &'static str {
+        if self.rehearsal.mentions("redis-sentinel") { "redis-sentinel" } else { "redis-server" }
+    }
+
     fn report(&mut self, event: Event<'_>) {
         match event {
             Event::NotRunning(node) => {
