@@ -167,6 +167,7 @@ fn an_overlay_is_a_gap_only_if_it_can_affect_the_servers_or_their_clients() {
             ("db/kustomization.yaml", "resources: [db.yaml]\n"),
             ("base/app.yaml", app),
             ("base/kustomization.yaml", "resources: [app.yaml]\n"),
+            ("moved/kustomization.yaml", "kind: Component\nnamespace: prod\n"),
             ("prod/kustomization.yaml", overlay),
         ];
         vitrine(repository(&files), &format!("{AUDIT} ."))
@@ -179,6 +180,7 @@ fn an_overlay_is_a_gap_only_if_it_can_affect_the_servers_or_their_clients() {
 
     for (app, overlay) in [
         (&client, &moving[..]),
+        (&client, "resources: [../base]\ncomponents: [../moved]\n"),
         (&unrelated, "resources: [../base, ../db]\n"),
         (&unrelated, "resources: [../base, ../absent]\n"),
         (&unrelated, "resources: ['https://example.org/more.yaml']\n"),

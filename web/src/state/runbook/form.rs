@@ -113,6 +113,7 @@ impl Form {
         for (need, _, typed) in self.fields() {
             let value = if typed == "\"\"" { String::new() } else { typed.to_owned() };
             match need.kind {
+                NeedKind::Arguments if typed.is_empty() => {}
                 NeedKind::Arguments => {
                     inputs.arguments = Some(split_arguments(typed).map_err(|why| why.to_string())?)
                 }
@@ -157,6 +158,7 @@ mod tests {
             "echo $1\nread -p Key: key\nredis-cli -h $HOST set $key <value>\nif false; then reboot; fi";
         let mut form = Form::default();
         assert!(!check(&mut form, text).ok && !check(&mut form, text).ok);
+        assert!(form.inputs(Pace::Script).unwrap().arguments.is_none());
         let fields: Vec<Field> = form.fields().into_iter().map(|(_, field, _)| field).collect();
         assert_eq!(
             fields.iter().map(|it| &it.1[..]).collect::<Vec<_>>(),

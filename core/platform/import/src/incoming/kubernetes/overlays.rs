@@ -78,7 +78,8 @@ impl<'a> Search<'a> {
             return true;
         }
 
-        let is_neutral = fields(&root).all(|it| INCLUDES.contains(&it) || is_in(NEUTRAL, it));
+        // A component changes the objects of the kustomization that includes it.
+        let is_neutral = fields(&root).all(|it| is_in("resources bases", it) || is_in(NEUTRAL, it));
         included.into_iter().any(|file| match self.relation(file) {
             Relation::Unrelated => false,
             Relation::Indirect => is_own(file) || !is_neutral,
