@@ -162,13 +162,16 @@ fn expand_all(files: &mut dyn FileSystem, operands: &[String]) -> Run<Vec<String
     Ok(paths)
 }
 
+/// What a program does with one path. It returns the error if that fails.
+type Action<'a> = dyn Fn(&mut dyn FileSystem, &str) -> Run<Option<Errno>> + 'a;
+
 /// Applies `action` to each operand, and reports the errors that it returns. Like the real programs, it
 /// continues after one.
 fn for_each_operand(
     files: &mut dyn FileSystem,
     program: &str,
     operands: &[String],
-    action: &dyn Fn(&mut dyn FileSystem, &str) -> Run<Option<Errno>>,
+    action: &Action<'_>,
 ) -> Run {
     if operands.is_empty() {
         return files.report(&FileError { program, path: "", problem: Problem::NoOperand });
