@@ -92,6 +92,21 @@ test("code that an earlier test left running cannot reach the next servers", asy
   assert.match(warnings(), /A client of a test that has ended/);
 });
 
+test("a client that is disconnecting when its test fails cannot reach the next servers", async (t) => {
+  captureWarnings(t);
+  let redis;
+  t.after(() => redis.disconnect());
+  // ioredis rejects the call and closes its socket in the same tick, and then reconnects.
+  const withoutPassword = Vitrine.test({ ...SINGLE, conf: "requirepass secret" }, ({ url }) => (redis = quiet(new Redis(url))).ping());
+  await assert.rejects(withoutPassword(), /NOAUTH/);
+
+  await Vitrine.test(SINGLE, async (servers) => {
+    while (redis.status !== "connecting" && redis.status !== "ready") await sleep(10);
+    await sleep(1000);
+    assert.doesNotMatch(await servers.command("redis", "INFO commandstats"), /cmdstat_(hello|info)/);
+  });
+});
+
 test("a client that tests share reconnects, with a warning", async (t) => {
   const warnings = captureWarnings(t);
   let redis;

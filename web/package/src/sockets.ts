@@ -3,6 +3,7 @@
 import { Server, createServer, type Socket } from "node:net";
 import { Duplex, addAbortSignal } from "node:stream";
 import type { Client, Connection } from "./servers.js";
+import { keepingScope } from "./test-scope.js";
 
 /** Connects a client to a server. */
 export type Connect = (client: Client) => Connection;
@@ -32,21 +33,21 @@ export class ServerStream extends Duplex {
   constructor(connect: Connect, host: string, readonly remotePort: number, signal?: AbortSignal) {
     super({ allowHalfOpen: false });
     this.#connection = connect({
-      connected: () => {
+      connected: keepingScope(() => {
         this.connecting = false;
         this.#stir();
         this.emit("connect");
         this.emit("ready");
-      },
-      received: (bytes) => {
+      }),
+      received: keepingScope((bytes: Uint8Array) => {
         this.#stir();
         // A copy in Node's buffer pool is cheaper than a view, for which V8 must allocate an ArrayBuffer.
         this.push(Buffer.from(bytes));
-      },
-      ended: (code) => {
+      }),
+      ended: keepingScope((code: string) => {
         if (code !== "") this.destroy(connectionError(code, host, remotePort, this.connecting));
         else this.push(null);
-      },
+      }),
     });
     if (signal) addAbortSignal(signal, this);
   }

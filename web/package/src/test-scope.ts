@@ -17,3 +17,13 @@ export function endedScope(): TestScope | undefined {
   const scope = testScope.getStore();
   return scope?.hasEnded() ? scope : undefined;
 }
+
+/**
+ * Makes a socket's callback run in the current test's scope, until that test ends. The simulator calls it from outside any scope, so a
+ * reconnect that it starts would otherwise belong to no test.
+ */
+export function keepingScope<Args extends unknown[]>(callback: (...args: Args) => void): (...args: Args) => void {
+  const scope = testScope.getStore();
+  if (!scope) return callback;
+  return (...args) => (scope.hasEnded() ? callback(...args) : testScope.run(scope, callback, ...args));
+}
