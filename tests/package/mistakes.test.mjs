@@ -107,6 +107,19 @@ test("a client that is disconnecting when its test fails cannot reach the next s
   });
 });
 
+test("a client that keeps retrying after its test or search has failed lets the process exit", async () => {
+  const { code, printed } = await testFile("retrying", `
+    const conf = "requirepass secret";
+    const monitored = { sentinels: 3, conf: conf + "\\nmasterauth secret\\nsentinel auth-pass mymaster secret", time: "simulated" };
+    const ping = (client) => client.on("error", () => {}).ping();
+    test("Sentinel", Vitrine.test(monitored, ({ sentinels }) => ping(new Redis({ sentinels, name: "mymaster" }))));
+    test("Cluster", Vitrine.test({ replicas: 0, conf, time: "simulated" }, ({ url }) => new Promise((_, fail) => new Redis.Cluster([url]).on("error", fail))));
+    test("search", Vitrine.search({ shards: 0, replicas: 0, conf }, ({ url }) => ping(new Redis(url))));
+  `);
+  assert.equal(code, 1, printed);
+  assert.match(printed, /NOAUTH.*Failed to refresh slots cache.*NOAUTH/s);
+});
+
 test("a client that tests share reconnects, with a warning", async (t) => {
   const warnings = captureWarnings(t);
   let redis;

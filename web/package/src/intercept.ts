@@ -9,7 +9,7 @@ import { caPem } from "./certificate.js";
 import { CLOSED } from "./driver.js";
 import { DOMAIN, type LookupCode, Route, failing } from "./route.js";
 import { ServerStream } from "./sockets.js";
-import { endedScope } from "./test-scope.js";
+import { type TestScope, noteLateClient, testScope } from "./test-scope.js";
 import { asConnecting } from "./tls.js";
 
 /** The remedy for a client whose connections this package cannot intercept. */
@@ -24,6 +24,8 @@ type Original = (...args: unknown[]) => unknown;
 let routes: Route[] = [];
 /** A client that outlives its test must never reach the production server whose name it has, or a local one at a cached address. */
 const reserved = new Set<string>();
+/** The servers that each test last connected to. Once they are closed, nothing else identifies an address such as 127.0.0.1:7004 as theirs. */
+const routeOfTest = new WeakMap<TestScope, Route>();
 let isInstalled = false;
 
 const canonical = (host: string) => host.toLowerCase().replace(/\.$/, "");
@@ -74,11 +76,10 @@ function open(target: Target, connectTls?: Original): ServerStream | tls.TLSSock
   const { host, port, family, path, socket } = target;
   if (path || socket) return undefined;
   const route = family instanceof Route ? family : routeTo(host, port);
-  const ended = (route || isReserved(host)) && endedScope();
-  if (ended) {
-    ended.onLateConnect();
-    return ServerStream.abandoned(host, port);
-  }
+  const scope = testScope.getStore();
+  const isOurs = route || isReserved(host) || (scope && routeOfTest.get(scope)?.has(host, port));
+  if (isOurs && noteLateClient()) return ServerStream.abandoned(host, port);
+  if (scope && route?.servers.isSimulated) routeOfTest.set(scope, route);
 
   if (!route) return isReserved(host) ? new ServerStream(failing("ENOTFOUND"), host, port) : undefined;
   if (route.servers.isClosed()) throw new Error(CLOSED);
@@ -133,7 +134,7 @@ function hookLookup(): void {
     const [request, name] = args as [{ oncomplete(errno: number, addresses: string[]): void }, string];
     if (!isOurs(name)) return original(...args);
     const done = (code: LookupCode | undefined, address = "") => void setImmediate(() => request.oncomplete(code ? errnoOf(code) : 0, [address]));
-    const route = routeTo(canonical(name), 0);
+    const route = noteLateClient() ? undefined : routeTo(canonical(name), 0);
     if (route) route.lookUp(canonical(name), done);
     else done("ENOTFOUND");
     return 0;

@@ -7,6 +7,7 @@ import { type SearchOptions, checkSearch, explorerSettings } from "./search-opti
 import { type TestFunction, runnerOf, runsWhenAwaited, watchJest } from "./runners.js";
 import type { Schedule } from "./schedules.js";
 import type { Servers } from "./servers.js";
+import { testScope } from "./test-scope.js";
 import { type Checks, type Rig, type Test, Trial } from "./trial.js";
 import { Explorer } from "./vitrine-engine.js";
 
@@ -139,7 +140,12 @@ export function search<S extends Servers, T>(start: (seed: number) => Promise<Ri
       });
     });
     timedOut.catch(() => {});
-    return simulatedTests.add(() => Promise.race([timedOut, searcher.run()])).finally(stopWatching);
+
+    // A workload need not close its clients, so a late one gets no warning.
+    let hasEnded = false;
+    const scope = { hasEnded: () => hasEnded, onLateConnect() {} };
+    const run = () => Promise.race([timedOut, testScope.run(scope, () => searcher.run())]).finally(() => (hasEnded = true));
+    return simulatedTests.add(run).finally(stopWatching);
   }
   return runsWhenAwaited(test, (summary) => summary);
 }
