@@ -16,7 +16,12 @@ async fn a_failure_spreads_over_a_heat_map_and_a_cell_is_a_node() {
     let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
-    page.js("vitrine.open('vitrine 1\\nseed 7\\ncluster shards 32 replicas 2 timeout 2s\\n').then(() => vitrine.run())").await;
+    page.js("vitrine.open('vitrine 1\\nseed 7\\ncluster shards 32 replicas 2 timeout 2s\\n')").await;
+    // The nodes' first meetings take many seconds to compute. On a busy machine, one call would exceed the limit for a hang.
+    for _ in 0..20 {
+        page.js("vitrine.run({ forUs: 100000 })").await;
+    }
+    page.js("vitrine.run()").await;
     page.ready().await;
     page.until(
         "a cell for each node",
