@@ -27,18 +27,9 @@ void (window.foot = {
     const isChosen = (name) => name && name === (client() ?? name);
     const prompt = () => isChosen(document.getElementById("script-client")?.value) && document.querySelector("#script-input:enabled");
 
-    // Yew postpones effects after 16 ms of work, and the list can then show another client than the prompt uses.
-    // While its clock stands still, it finishes each update.
-    const { now } = Date;
-    const stoppedAt = now();
-    Date.now = () => stoppedAt;
-    do {
-      await new Promise((resolve) => setTimeout(resolve, 10));
-      // The worker answers in order, so the panel has its list of clients after this.
-      await vitrine.time();
-      await new Promise((resolve) => setTimeout(resolve));
-    } while (!prompt());
-    Date.now = now;
+    // The worker answers in order, so the panel has its list of clients after `vitrine.time()`.
+    do await vitrine.time().then(() => new Promise((resolve) => setTimeout(resolve, 10)));
+    while (!prompt());
 
     prompt().value = command;
     prompt().dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", bubbles: true, cancelable: true }));

@@ -9,7 +9,7 @@ use crate::panels::faults::view::{active, default_load, use_is_idle};
 use crate::panels::terminal::prompt::Prompt;
 use crate::state::act::Act;
 use crate::state::overlays::Sheet;
-use crate::widgets::select::Select;
+use std::cell::RefCell;
 use vitrine_core::sim::language::show_name;
 use vitrine_protocol::model::Cluster;
 use vitrine_protocol::script::{ClientChoice, Request};
@@ -35,19 +35,11 @@ pub struct Props {
 #[component]
 pub fn Foot(Props { clients, worker, panel }: &Props) -> Html {
     let field = use_node_ref();
-    // A rerun can give a client another tab, but not another name.
-    let chosen = use_state(String::new);
     let menu = use_state_eq(|| None::<Menu>);
     use_effect_with(*menu == Some(Menu::Wait), |&is_open| is_open.then(focus_first_choice).unwrap_or(()));
-    let client = clients.iter().find(|client| client.name == *chosen).or(clients.first());
+    let (chosen, choose) = use_client(clients, &panel.lesson_client);
+    let client = clients.get(chosen);
     let tab = client.map_or(0, |client| client.tab);
-
-    let of_lesson =
-        clients.iter().find(|client| client.name == panel.lesson_client).map(|it| it.name.clone());
-    use_effect_with(of_lesson, {
-        let chosen = chosen.setter();
-        move |name| chosen.set(name.clone().unwrap_or_default())
-    });
 
     // Adds what a menu has chosen.
     let add = {
@@ -57,10 +49,6 @@ pub fn Foot(Props { clients, worker, panel }: &Props) -> Html {
             focus(INPUT);
             worker.run(&Request::Type { tab, line });
         })
-    };
-    let choose = {
-        let chosen = chosen.setter();
-        Callback::from(move |name: String| chosen.set(name))
     };
     let toggle = |which: Menu, id: &'static str, label: &str| {
         let (menu, is_open) = (menu.setter(), *menu == Some(which));
@@ -82,9 +70,12 @@ pub fn Foot(Props { clients, worker, panel }: &Props) -> Html {
             }
         }
     };
-    let option = |(index, client): (usize, &ClientChoice)| {
-        let name = if index == 0 { default_client(&panel.cluster) } else { &client.name };
-        html! { <option value={client.name.clone()}>{ name }</option> }
+    let option = |(index, choice): (usize, &ClientChoice)| {
+        let label = if index == 0 { default_client(&panel.cluster) } else { &choice.name };
+        // A browser obeys `selected` on a new option, even after the user has chosen another. So the key makes a new one, and the list
+        // changes together with the prompt. `Select` would follow in an effect, which Yew can postpone.
+        let selected = index == chosen;
+        html! { <option key={format!("{index} {selected}")} value={choice.name.clone()} {selected}>{ label }</option> }
     };
 
     let lists_faults = panel.is_shown && panel.past_us.is_none() && !panel.cluster.faults.is_empty();
@@ -98,8 +89,9 @@ pub fn Foot(Props { clients, worker, panel }: &Props) -> Html {
             }</>
             <p class="script__question" id="script-question" role="status">{ question }</p>
             <div class="script__prompt">
-                <Select id="script-client" label="Client" value={client.map(|it| it.name.clone()).unwrap_or_default()}
-                    onchange={choose.reform(|event: Event| value_of(&event))}>{ for clients.iter().enumerate().map(option) }</Select>
+                <select id="script-client" aria-label="Client" onchange={choose.reform(|event: Event| value_of(&event))}>
+                    { for clients.iter().enumerate().map(option) }
+                </select>
                 <Prompt name="script" {tab} prompt={prompt.to_owned()} busy={client.is_some_and(|it| it.is_busy)} enabled={panel.boot.is_some() && panel.is_enabled}
                     history={panel.history.clone()} {field} act={prompt_actions(worker, panel)} />
             </div>
@@ -117,6 +109,24 @@ pub fn Foot(Props { clients, worker, panel }: &Props) -> Html {
             } }
         </footer>
     }
+}
+
+/// Returns the index of the prompt's client, and a callback that chooses another by name. The user's choice lasts until the lesson turns to
+/// another client.
+#[hook]
+fn use_client(clients: &[ClientChoice], lesson_client: &str) -> (usize, Callback<String>) {
+    let index_of = |name: &str| clients.iter().position(|client| client.name == name);
+    let of_lesson = index_of(lesson_client).map(|_| lesson_client.to_owned());
+    // A rerun can give a client another tab, but not another name.
+    let chosen = use_memo(of_lesson, |name| RefCell::new(name.clone().unwrap_or_default()));
+    let index = index_of(&chosen.borrow()).unwrap_or(0);
+
+    let render = use_force_update();
+    let choose = move |name: String| {
+        chosen.replace(name);
+        render.force_update();
+    };
+    (index, choose.into())
 }
 
 /// Returns what to show above the field and before it. The list of clients replaces an address, so only the state

@@ -476,16 +476,13 @@ pub fn Prompt(props: &Props) -> Html {
         name: props.name,
     };
 
-    // Discard the line when the user switches tabs.
-    use_effect_with(props.tab, {
-        let editor = editor.clone();
-        move |_| {
-            let latest_request = editor.line.borrow().latest_request + 1;
-            editor.line.replace(TypedLine { latest_request, ..TypedLine::default() });
-            editor.set_text("", 0);
-            editor.redraw.force_update();
-        }
-    });
+    // Discard the line when the user switches tabs. Yew can postpone an effect, which would then discard what was typed since.
+    let shown_tab = use_mut_ref(|| props.tab);
+    if shown_tab.replace(props.tab) != props.tab {
+        let latest_request = line.borrow().latest_request + 1;
+        line.replace(TypedLine { latest_request, ..TypedLine::default() });
+        editor.set_text("", 0);
+    }
     let name = props.name;
     use_in_view(name, line.borrow().chosen);
 
