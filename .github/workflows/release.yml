@@ -140,19 +140,19 @@ jobs:
   crates:
     needs: [test, server, xtask]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    # The first release waits ten minutes for each crate after the fifth.
+    timeout-minutes: 120
     env:
       HAS_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN != '' }}
-      # Cargo publishes them in the order of their dependencies.
-      PACKAGES: -p vitrine-collections -p vitrine-module -p vitrine-json -p vitrine-search -p vitrine-node -p vitrine-shell -p vitrine-kubernetes -p vitrine-core -p vitrine-test
     steps:
       - uses: actions/checkout@v7
       - name: Check that the packaged crates build
-        run: cargo package --locked $PACKAGES
+        # Cargo skips the crates with `publish = false`.
+        run: cargo publish --locked --workspace --dry-run
       - if: github.event_name == 'push' && env.HAS_TOKEN == 'true'
         env:
           CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}
-        run: cargo publish --locked --no-verify $PACKAGES
+        run: cargo xtask publish --no-verify
 
   attach:
     if: github.event_name == 'push'

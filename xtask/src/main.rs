@@ -22,6 +22,7 @@ mod page;
 mod paths;
 mod process;
 mod progress;
+mod publish;
 mod real;
 mod setup;
 #[cfg(test)]
@@ -127,6 +128,7 @@ fn run() -> Result<()> {
         "serve" => page::serve_command(&rest),
         page::SERVE_DIST => page::serve_dist_command(&rest),
         "package" => package::run(&rest),
+        "publish" => publish::run(&rest),
         "wheel" => wheel::run(&rest),
         "test" => test::run(&rest),
         "format" => {

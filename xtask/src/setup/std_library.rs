@@ -40,7 +40,9 @@ impl Build<'_> {
         cargo.current_dir(scratch);
         cargo.env("RUSTC", toolchain.join("rustc")).env("RUSTC_BOOTSTRAP", "1");
         cargo.env("RUSTFLAGS", "-C embed-bitcode=yes -Z force-unstable-if-unmarked");
-        cargo.env("CARGO_TARGET_DIR", scratch.join("target"));
+        cargo
+            .env("CARGO_TARGET_DIR", scratch.join("target"))
+            .env("CARGO_BUILD_BUILD_DIR", scratch.join("target"));
         cargo.env_remove("RUSTUP_TOOLCHAIN").env_remove("CARGO_BUILD_TARGET").env_remove("RUSTC_WRAPPER");
         cargo.args(["build", "--release", "--target", target, "-Z", &format!("build-std={crates}")]);
         let step = Step {
@@ -49,7 +51,7 @@ impl Build<'_> {
             by_hand: &format!("Manual fix: `rustup target add {target}` with network access."),
         };
         step.quietly(cargo)?;
-        let mut built = libraries(&scratch.join("target").join(target).join("release/deps"));
+        let mut built = libraries(&scratch.join("target").join(target));
         built.retain(|path| !is_of_crate(path, "nothing"));
         if built.is_empty() {
             bail!("cargo built no library in {}", scratch.display());
@@ -63,15 +65,49 @@ pub fn is_in(libdir: &Path) -> bool {
     libraries(libdir).iter().any(|path| is_of_crate(path, "std"))
 }
 
+/// Returns the libraries in a folder and below it. Where cargo puts them within its build folder depends on its version.
 fn libraries(dir: &Path) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
-    entries
-        .map(|entry| entry.path())
-        .filter(|path| path.extension().is_some_and(|ext| ext == "rlib"))
-        .collect()
+    let mut found = Vec::new();
+    for path in std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path()) {
+        if path.is_dir() {
+            found.extend(libraries(&path));
+        } else if path.extension().is_some_and(|ending| ending == "rlib") {
+            found.push(path);
+        }
+    }
+    found
 }
 
-/// Whether this is the file of a crate: `libstd-0123abcd.rlib`, say.
+/// Whether this is the file of a crate, such as `libstd-0123abcd.rlib` or `libstd.rlib`.
 pub fn is_of_crate(path: &Path, name: &str) -> bool {
-    path.file_name().unwrap_or_default().to_string_lossy().starts_with(&format!("lib{name}-"))
+    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
+    stem.split('-').next() == Some(&format!("lib{name}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn libraries_are_found_in_both_layouts_of_the_build_folder() {
+        for (layout, folder) in
+            [("before-1.100", "release/deps"), ("since-1.100", "release/build/std/1a/out")]
+        {
+            let target = crate::paths::target_dir().join("layout-samples").join(layout);
+            std::fs::create_dir_all(target.join(folder)).unwrap();
+            for name in ["libstd-1a.rlib", "libstd-1a.rmeta", "std-1a.d"] {
+                std::fs::write(target.join(folder).join(name), "").unwrap();
+            }
+            assert_eq!(libraries(&target), [target.join(folder).join("libstd-1a.rlib")]);
+        }
+    }
+
+    #[test]
+    fn a_crate_is_recognized_with_and_without_its_hash() {
+        let is_std = |name| is_of_crate(Path::new(name), "std");
+        assert_eq!(
+            ["libstd-1a.rlib", "libstd.rlib", "libstd_detect-1a.rlib"].map(is_std),
+            [true, true, false]
+        );
+    }
 }

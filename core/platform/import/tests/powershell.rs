@@ -1,6 +1,6 @@
 //! start.ps1 on a machine without Redis: it starts vitrine-server for each node, and stops them.
 //!
-//! The server has to be built before, as `cargo test --workspace` does. Elsewhere than on Windows the test needs PowerShell 7:
+//! Elsewhere than on Windows the test needs PowerShell 7:
 //! `cargo test --workspace --test powershell -- --ignored`.
 
 use std::fs::File;
@@ -53,6 +53,19 @@ fn ask(port: u16, command: &str) -> String {
     replies
 }
 
+/// Asks cargo for vitrine-server. Building it as for its own tests reuses the engine that this test was built with.
+fn built_server() -> PathBuf {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["test", "--no-run", "--package", "vitrine-server", "--test", "server"]);
+    let output =
+        cargo.arg("--message-format=json-render-diagnostics").stderr(Stdio::inherit()).output().unwrap();
+    assert!(output.status.success(), "vitrine-server does not build");
+
+    let messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<serde_json::Value>();
+    let server = messages.map(Result::unwrap).find(|message| message["target"]["kind"][0] == "bin");
+    server.unwrap()["executable"].as_str().unwrap().into()
+}
+
 #[test]
 #[cfg_attr(not(windows), ignore = "needs PowerShell")]
 fn vitrine_server_beside_the_script_is_all_that_it_needs() {
@@ -72,8 +85,7 @@ fn vitrine_server_beside_the_script_is_all_that_it_needs() {
     assert!(!is_success && said.contains("put vitrine-server.exe"), "{said}");
 
     let name = format!("vitrine-server{}", std::env::consts::EXE_SUFFIX);
-    let built = std::env::current_exe().unwrap().ancestors().nth(2).unwrap().join(&name);
-    std::fs::copy(built, servers.0.join(name)).expect("`cargo build -p vitrine-server` was run");
+    std::fs::copy(built_server(), servers.0.join(name)).unwrap();
     let (is_success, said) = servers.start_ps1("start");
     assert!(is_success && said.starts_with("Ready: 6 servers"), "{said}");
     assert!(ports.clone().all(|port| ask(port, "CLUSTER INFO").contains("cluster_state:ok")));
