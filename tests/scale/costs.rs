@@ -258,7 +258,7 @@ fn a_recording_from_before_model_2_keeps_its_hash() {
 
 #[test]
 fn small_runs_are_identical_in_both_models() {
-    let mut released = Scenario::parse(include_str!("../corpus/browser/d44620d-run.vitrine")).unwrap();
+    let mut released = Scenario::parse(include_str!("../stored/d44620d/clusters/hosts/run.vitrine")).unwrap();
     assert_eq!(released.setup.cpu.model(), CostModel::Original);
     released.setup.cpu.set_model(CostModel::Calibrated);
     play(&released);

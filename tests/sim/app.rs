@@ -1,8 +1,5 @@
 //! Apps: code that a runner answers for. The runner here is a few lines of Rust; those with JavaScript are in the page's tests.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::SECOND;
 use std::cell::Cell;
 use std::rc::Rc;
@@ -257,18 +254,4 @@ fn a_dead_host_is_given_up_by_keepalive_when_idle_and_by_retransmission_when_not
 fn an_instant_in_the_past_is_reached_although_a_turn_is_due() {
     let (mut time, _) = started(TEN_A_SECOND);
     assert!(time.run_until_or_events(SECOND, u64::MAX).reached);
-}
-
-/// Client libraries ask for INFO when they connect. This test runs natively and in a browser, and both have to give the same numbers.
-#[test]
-fn what_nodes_say_of_their_memory_does_not_depend_on_the_processor() {
-    let ((mut time, _), mut console) = (started(TEN_A_SECOND), Console::new());
-    for line in ["A1> MULTI", "A1> GET color"] {
-        console.carry_out(&mut time, &parse_line(line).unwrap()).unwrap();
-    }
-    time.run_for(SECOND);
-    let replies = time.world().peek("A1", &[vec!["INFO", "memory"], vec!["CLIENT", "LIST"]]).unwrap();
-    let (info, clients) = (replies[0].to_string(), replies[1].to_string());
-    assert!(info.contains("mem_cluster_links:1360"), "{info}");
-    assert!(clients.contains("multi-mem=24 "), "{clients}");
 }

@@ -1,8 +1,5 @@
 //! A write that hangs blocks a server. A slow fsync does not.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::scenario::Condition;
 use vitrine_core::sim::{Action, Fault, World};

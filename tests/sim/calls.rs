@@ -1,8 +1,5 @@
 //! What each call went through: of apps, terminals and workloads.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::{SECOND, say};
 use std::rc::Rc;
 use vitrine_core::sim::app::{Runner, Turn};

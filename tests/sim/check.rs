@@ -1,9 +1,6 @@
 //! The checkers find nothing wrong with runs under random faults, and they do not change them. (That they find what is wrong is
 //! tested with bugs that are planted: planted.rs.)
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::resp::Value;
 use vitrine_core::rng::Rng;

@@ -3,9 +3,6 @@
 //! The cases are the scenarios in tests/corpus/conditions. A line that ends in `# fails: TEXT` must fail with that text in its reason, and
 //! every other line must pass.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use vitrine_core::sim::app::{Runner, Turn};

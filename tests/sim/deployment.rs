@@ -17,7 +17,7 @@ pub fn released_setups() -> impl Iterator<Item = Setup> {
     ]
     .into_iter()
     .map(|name| {
-        let path = format!("{}/tests/released/21f5954/runs/{name}.vitrine", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/tests/stored/21f5954/runs/{name}.vitrine", env!("CARGO_MANIFEST_DIR"));
         Scenario::parse(&std::fs::read_to_string(path).unwrap()).unwrap().setup
     })
 }

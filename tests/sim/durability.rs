@@ -1,8 +1,5 @@
 //! What of a node's data survives which end: the simulated disks under a real append-only file.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::{Action, Fault, Unsynced, World, world};
 

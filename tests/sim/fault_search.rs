@@ -1,8 +1,5 @@
 //! The fault search finds bugs in applications, passes their fixes, and never passes without testing.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use redis::{Commands, RedisResult};
 use std::error::Error;
 use std::time::Duration;
@@ -145,7 +142,6 @@ fn it_finds_a_stale_read() {
     finds_and_replays(READ_BACK, "The workload failed: the read of version");
 }
 
-#[cfg(not(target_arch = "wasm32"))]
 #[test]
 #[ignore = "takes minutes"]
 fn the_fixes_pass_1000_schedules() {
@@ -272,7 +268,6 @@ fn a_failure_that_does_not_repeat_is_reported_as_such() {
     assert!(found.contains("flaky") && found.contains("not deterministic"), "{found}");
 }
 
-#[cfg(not(target_arch = "wasm32"))]
 #[test]
 fn a_panic_an_endless_workload_and_real_ports_are_failures() {
     let error = |search: Search, workload: fn(&Servers) -> Fallible| {
@@ -517,7 +512,6 @@ fn the_workload_and_the_invariant_have_their_own_timeouts() {
     }
 }
 
-#[cfg(not(target_arch = "wasm32"))]
 #[test]
 fn an_assertion_without_a_message_cannot_be_expected() {
     let search =

@@ -1,9 +1,6 @@
 //! Every family of faults as processes and clients see it: what begins, what it does, what ends it, and that the end of one is not the
 //! end of another.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::{
     Action, Delay, Direction, EioOn, Fault, Life, Link, Scope, Setup, Shape, Unsynced, World,

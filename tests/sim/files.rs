@@ -1,8 +1,5 @@
 //! Files in scenarios: those that a world begins with, uploads, and dumps of generated keys.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::scenario::{FILES_LEN_MAX, line_of};
 use vitrine_core::sim::{Action, Scenario, Setup, World};

@@ -1,8 +1,5 @@
 //! `formed` together with the other lines of a head.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 
 const HEAD: &str =

@@ -1,8 +1,5 @@
 //! Several independent servers on one clock.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use redis::Commands;
 use vitrine_core::sim::testbed::{Options, Servers, Shape};
 

@@ -1,8 +1,5 @@
 //! Pods: the rules of Kubernetes' controllers, kubelet, DNS and volumes, as its documentation states them.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::{Action, Scenario, Target, World};
 

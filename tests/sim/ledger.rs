@@ -1,9 +1,6 @@
 //! What the ledger says of every write is true: each that it calls safe is on its owner, each that it calls lost is not, and
 //! each loss has the cause that was staged.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use std::collections::BTreeSet;
 use vitrine_core::resp::{self, Value};

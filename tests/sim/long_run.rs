@@ -1,8 +1,5 @@
 //! A run can go on all day: what remembers its past stays small, and the totals stay right.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::SECOND;
 use std::collections::BTreeMap;
 use vitrine_core::sim::ledger::{CauseKind, Status, UNFOLDED_US};

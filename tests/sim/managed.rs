@@ -1,8 +1,5 @@
 //! A managed service: its names, failovers and restricted commands.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use redis::Commands;
 use std::time::Duration;
 use vitrine_core::sim::testbed::redis_rs::Connection;
@@ -312,7 +309,6 @@ fn what_cannot_work_is_refused() {
     assert!(start(0, 1).line("managed-failover for 5s").unwrap_err().contains("omit the duration"));
 }
 
-#[cfg(not(target_arch = "wasm32"))]
 #[test]
 fn new_connections_to_an_endpoints_port_follow_its_name() {
     let servers =

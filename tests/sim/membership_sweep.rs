@@ -1,8 +1,5 @@
 //! The sweep of worlds in which nodes are added and removed. `cargo xtask sweep --seeds 30000000..30001000` runs more of them.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use vitrine_core::sim::Action;
 use vitrine_core::sim::sweep::draw::draw;
 

@@ -1,9 +1,6 @@
 //! A slot moves between two masters of a simulated cluster, key by key, while clients ask for its keys: MIGRATING and
 //! IMPORTING, ASK and ASKING, TRYAGAIN, MIGRATE and what it does to the node that sends.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::{Action, Fault, Setup, Target, World};
 

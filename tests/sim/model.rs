@@ -1,8 +1,5 @@
 //! New runs have the newest model, and recordings keep theirs.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use vitrine_core::cost::CostModel::{self, Calibrated, Corrected, Fifth, Fourth, Original};
 use vitrine_core::cost::{CpuCosts, Fix};
 use vitrine_core::sim::Scenario;
@@ -40,7 +37,7 @@ fn cpu_costs_do_not_select_the_model() {
 
 #[test]
 fn a_link_without_the_line_has_the_model_of_its_engine() {
-    assert_eq!(model_of_link(include_str!("../released/21f5954/shared.link")), Calibrated);
+    assert_eq!(model_of_link(include_str!("../stored/21f5954/shared.link")), Calibrated);
     assert_eq!(model_of_link(&text_to_link("vitrine 1").unwrap()), Fifth);
     assert_eq!(model_of_link(&parse("engine ecef85fa939cee07\nmodel 3").to_link().unwrap()), Corrected);
 }
@@ -66,7 +63,6 @@ fn released_models_gain_no_fixes() {
 }
 
 #[test]
-#[cfg(not(target_arch = "wasm32"))]
 fn the_manual_lists_the_fixes() {
     const HEADER: &str = "| Fix | First model | With the fix |\n| --- | --- | --- |\n";
     let row = |fix: &Fix| format!("| `{}` | {} | {} |\n", fix.name(), fix.since().number(), fix.about());

@@ -1,8 +1,5 @@
 //! Nodes that are added and removed while a world runs.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::scenario::expand;

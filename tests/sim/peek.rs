@@ -1,8 +1,5 @@
 //! Looking into a node: what a peek replies is what a client would be replied, and the run goes on as if nobody had looked.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use vitrine_core::resp::Value;
 use vitrine_core::sim::fault::{Fault, Target};
 use vitrine_core::sim::setup::Setup;

@@ -2,9 +2,6 @@
 //! elections must meet, within 19. Nor is the sweep: from what it draws by itself it finds each within a stated number of seeds.
 //! It needs the feature `planted`, which native tests have (core/support/features/Cargo.toml).
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::planted::Bug;
 use vitrine_core::sim::check::{Checks, Rule, whole_within_us};

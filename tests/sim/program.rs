@@ -1,9 +1,6 @@
 //! A world with a program that is not Redis (core/sim/program/ping.rs). It is the first node, where code that takes any process for a
 //! Redis server meets it at once.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use vitrine_core::sim::check::Checks;
 use vitrine_core::sim::scenario::ScenarioOutcome;
 use vitrine_core::sim::{ProgramKind, Scenario, Timeline, World};

@@ -1,8 +1,5 @@
 //! A workload with `style readable`, which is newer than the released `Action`.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use vitrine_core::sim::language::Scenario;
 use vitrine_core::sim::workload::history::WriteId;
 use vitrine_core::sim::{Action, Timeline, World, scenario as released};

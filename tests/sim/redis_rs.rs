@@ -1,8 +1,5 @@
 //! The crate `redis` with servers in the test's own process.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use redis::{Commands, ErrorKind, ServerErrorKind};
 use vitrine_core::sim::testbed::redis_rs::Servers;
 
@@ -50,7 +47,6 @@ fn a_condition_that_fails_gives_the_reason_and_the_run() {
     assert!(scenario.run(10_000_000).unwrap().1.is_ok());
 }
 
-#[cfg(not(target_arch = "wasm32"))]
 #[test]
 fn a_real_client_reaches_servers_that_listen() {
     let clusters = [Servers::cluster(3, 1).unwrap(), Servers::cluster(3, 1).unwrap()];
@@ -80,7 +76,6 @@ fn a_real_client_reaches_servers_that_listen() {
     assert!(connect(&second[0]).is_ok());
 }
 
-#[cfg(not(target_arch = "wasm32"))]
 #[test]
 fn a_sentinel_client_finds_the_new_master() {
     use redis::sentinel::{SentinelClient, SentinelServerType};
@@ -110,7 +105,6 @@ fn errors_are_those_of_the_server() {
     assert!(error.is_io_error(), "{error:?}");
 }
 
-#[cfg(not(target_arch = "wasm32"))]
 #[test]
 fn async_connections_work_too() {
     use redis::AsyncCommands;
@@ -125,7 +119,6 @@ fn async_connections_work_too() {
 }
 
 /// The result of a future that waits for nothing.
-#[cfg(not(target_arch = "wasm32"))]
 fn now<T>(future: impl Future<Output = T>) -> T {
     use std::task::{Context, Poll, Waker};
 

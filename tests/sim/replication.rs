@@ -1,8 +1,5 @@
 //! A replica as its clients see it, while it loads what its master sent and after it comes back.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::check::Checks;

@@ -1,9 +1,6 @@
 //! Scenarios from text to outcome: the example files and what they expect, the documentation's examples, and that a run, its
 //! scenario, its text and its link are the same run to the last byte.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::fault::Fault;
 use vitrine_core::sim::scenario::{Console, ScenarioOutcome, line_of, parse_line, table};
@@ -163,7 +160,6 @@ fn a_ping_that_comes_while_the_data_is_loading_is_answered_afterwards() {
     holds("sweep-5053");
 }
 
-#[cfg(not(target_arch = "wasm32"))]
 #[test]
 fn every_file_of_the_corpus_is_played() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/corpus/scenarios");
@@ -426,7 +422,6 @@ fn the_reference_of_the_documentation_is_the_table() {
     const MARK: &str = "<!-- reference: made of the table by tests/sim/scenario.rs -->\n";
     let (before, after) = DOCS.split_once(MARK).unwrap();
     let wanted = reference();
-    #[cfg(not(target_arch = "wasm32"))]
     if std::env::var_os("VITRINE_BLESS").is_some() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/SCENARIO.md");
         return std::fs::write(path, format!("{before}{MARK}{wanted}")).unwrap();
@@ -470,7 +465,6 @@ fn methods() -> String {
 #[test]
 fn the_methods_of_the_package_are_the_table() {
     let wanted = methods();
-    #[cfg(not(target_arch = "wasm32"))]
     if std::env::var_os("VITRINE_BLESS").is_some() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/web/package/src/lines.ts");
         return std::fs::write(path, wanted).unwrap();

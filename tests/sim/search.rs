@@ -1,9 +1,6 @@
 //! The ledger is right about data that takes an unusual way: it agrees with a search at every line of the scenarios in corpus/ledger, and in
 //! worlds of the sweep.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::{found_in_model_2, run_regression};
 use vitrine_core::sim::sweep::draw::draw;
 use vitrine_core::sim::{Action, Scenario};

@@ -1,8 +1,5 @@
 //! Sentinels in the simulator.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::{Scenario, World};
 

@@ -1,8 +1,5 @@
 //! What clients see in a world with Sentinels: workloads, terminals, the ledger and the answers to "Why?".
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::ledger::{CauseKind, Risk};
 use vitrine_core::sim::trace::Question;

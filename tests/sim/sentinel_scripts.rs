@@ -1,8 +1,5 @@
 //! The scripts of a Sentinel. The simulator runs none, so the host here is a small one of the test's own.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use vitrine_core::host::{

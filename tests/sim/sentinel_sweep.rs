@@ -1,8 +1,5 @@
 //! The checkers of Sentinel, and the sweep of worlds with Sentinels. `VITRINE_SEEDS=20000000..20001000` sweeps more than a test run does.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::{console_log as println, wasm_bindgen_test as test};
-
 use crate::common::{found_in_model_2, run_regression};
 use std::collections::BTreeMap;
 use vitrine_core::sim::sweep::draw::draw;
@@ -72,11 +69,7 @@ fn a_replica_is_not_compared_with_a_master_that_failed_to_sync() {
     assert!(world.log_after("master", 0).any(|line| line.text.starts_with("Can't handle RDB format")));
 }
 
-#[cfg(not(target_arch = "wasm32"))]
 mod planted {
-    #[cfg(target_arch = "wasm32")]
-    use wasm_bindgen_test::wasm_bindgen_test as test;
-
     use crate::common::*;
     use vitrine_core::planted::Bug;
     use vitrine_core::sim::check::{Checks, Rule};

@@ -2,9 +2,6 @@
 
 use vitrine_core::sim::scenario::{Console, parse_line};
 use vitrine_core::sim::{Action, Fault, Scenario, Timeline, World};
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 /// The world at the end of a scenario whose lines all hold.
 fn played(text: &str) -> World {
     let (world, outcome) = Scenario::parse(text).unwrap().run(u64::MAX).unwrap();

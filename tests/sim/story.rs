@@ -1,9 +1,6 @@
 //! The story that the page tells, as one test each: six nodes become a cluster, it serves, a master dies and is replaced, comes back
 //! as a replica, and the whole survives a loss of power.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::sim::view::TapeKind;

@@ -1,9 +1,6 @@
 //! Many seeds, many faults: whatever happened to six nodes, once the faults are over they are one whole cluster again within a bound,
 //! replicas equal their masters, and nothing panicked. `VITRINE_SEEDS=100..5000` sweeps more than the few of a test run.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::{console_log as println, wasm_bindgen_test as test};
-
 use crate::common::*;
 use std::collections::BTreeSet;
 use vitrine_core::rng::Rng;
@@ -526,34 +523,6 @@ fn seed_2679() {
 fn seed_8013667() {
     let verdict = run_regression(draw(8_013_667, 1)).1;
     assert!(verdict.findings.is_empty(), "{:?}", verdict.findings);
-}
-
-/// Runs of the sweep are the same to the last byte on every platform: of the seeds whose hashes are written down, every so many are run.
-fn has_hashes(step: usize) {
-    let known: Vec<&str> = include_str!("../corpus/sweep_hashes.txt").lines().step_by(step).collect();
-    let other = |line: &&str| {
-        let (seed, _) = line.split_once(' ').unwrap();
-        let verdict = draw(seed.parse().unwrap(), 1).run().unwrap().1;
-        Some(format!("{seed} {:016x}", verdict.hash)).filter(|here| here != line)
-    };
-    let others: Vec<String> = known.iter().filter_map(other).collect();
-    let equal = known.len() - others.len();
-    println!("{equal} of {} hashes are those of tests/corpus/sweep_hashes.txt", known.len());
-    assert!(others.is_empty(), "here they are {others:#?}");
-}
-
-/// `cargo xtask sweep --hashes` compares all hundred, and with `VITRINE_BLESS=1` writes them down anew, which a change of what a node
-/// sends, writes or logs makes necessary.
-#[test]
-fn seeds_have_the_hashes_that_are_written_down() {
-    has_hashes(33);
-}
-
-/// The same for all of them, in Chromium: `cargo xtask sweep --hashes --browser`, which knows it by this name.
-#[test]
-#[ignore = "asked for by name"]
-fn all_seeds_have_the_hashes_that_are_written_down() {
-    has_hashes(1);
 }
 
 /// A master restarts with a full disk: an automatic rewrite began before its append-only file was open, and left a manifest without the data.

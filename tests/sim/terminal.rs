@@ -4,9 +4,6 @@
 //! or through the cluster (`# 1c …`), and `@3` is the id of the node on port 7003. The order in which a node lists the others is its own
 //! affair, in Redis too, so lists of nodes are compared sorted.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use vitrine_core::sim::setup::{NodeSetup, Setup};
 use vitrine_core::sim::{Action, Scenario, Target, TermKind, TermLine, World};
 use vitrine_core::store::slot::key_slot;

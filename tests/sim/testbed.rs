@@ -1,8 +1,5 @@
 //! Servers for the tests of other programs.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use vitrine_core::resp::Value;
 use vitrine_core::sim::Scenario;
 use vitrine_core::sim::testbed::{Options, Shape, Testbed};

@@ -1,9 +1,6 @@
 //! Time travel: going back and forth gives the same states to the last byte, whatever happened; acting in the past begins a
 //! branch and leaves the old run as it was; and what it costs stays within its limits.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use std::collections::BTreeMap;
 use vitrine_core::event::{Event, Opinion};
@@ -101,8 +98,7 @@ fn formed(seed: u64, replay_steps: u64) -> Timeline {
 
 #[test]
 fn any_state_can_be_gone_to_and_is_the_same_to_the_last_byte() {
-    let seeds = if cfg!(target_arch = "wasm32") { 1..2 } else { 1..5 };
-    for seed in seeds {
+    for seed in 1..5 {
         let mut rng = Rng::new(seed);
         let mut timeline = formed(seed, 2_000);
         let mut seen = vec![state(timeline.world())];

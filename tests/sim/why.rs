@@ -1,8 +1,5 @@
 //! The trace says why: every fact of a failover walks back along its causes to what was done, also where there is no single cause.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::sim::fault::{Fault, Shape};

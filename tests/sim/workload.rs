@@ -1,8 +1,5 @@
 //! Many clients at once, and processors that take time: what workloads do, measure and remember.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::cost::CpuCosts;

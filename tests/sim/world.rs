@@ -1,9 +1,6 @@
 //! What a world promises whatever its nodes do: the same run for the same seed and actions, TCP that keeps its order,
 //! faults and clocks.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::{Action, Delay, Fault, Life, Link, Scope, Target, Unsynced, World};
 
@@ -325,20 +322,4 @@ fn a_timeout_closes_an_idle_client_and_no_monitor() {
     let asks = node_terminal(&mut world);
     let clients = say_one(&mut world, asks, "CLIENT LIST");
     assert!(clients.contains("flags=O") && !clients.contains("name=idle"), "{clients}");
-}
-
-#[test]
-fn counts_beyond_32_bits_mean_the_same_in_a_browser() {
-    let mut world = alone("");
-    let terminal = node_terminal(&mut world);
-    say(&mut world, terminal, "RPUSH list a a");
-    say(&mut world, terminal, "SADD set a b");
-
-    for (line, reply) in [
-        ("SINTERCARD 1 set LIMIT 4294967297", "(integer) 2"),
-        ("LPOS list a COUNT 4294967297 MAXLEN 4294967297", "1) (integer) 0\n2) (integer) 1"),
-        ("LPOP list 4294967297", "1) \"a\"\n2) \"a\""),
-    ] {
-        assert_eq!(say_one(&mut world, terminal, line), reply, "{line}");
-    }
 }

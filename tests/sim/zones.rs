@@ -1,8 +1,5 @@
 //! Zones: faults that hit all their nodes, and what is said of their loss beforehand.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-
 use crate::common::*;
 use vitrine_core::sim::World;
 

@@ -13,8 +13,6 @@
 
 mod bench;
 mod budgets;
-#[cfg(test)]
-mod frozen;
 mod os;
 mod other_systems;
 mod package;

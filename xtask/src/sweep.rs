@@ -1,5 +1,5 @@
 //! `cargo xtask sweep`: the simulator's sweep over many seeds, on all cores (core/support/examples/sweep.rs), and with `--hashes --browser` the
-//! hundred seeds whose hashes are written down, in Chromium (tests/sim/sweep.rs).
+//! hundred seeds whose hashes are written down, in Chromium (tests/sim/sweep_hashes.rs).
 
 use crate::paths;
 use crate::process::{self, Step};

@@ -1,6 +1,6 @@
 //! The program as tests in other languages use it, and the manual's examples for it, each in a new folder.
 //!
-//! `cargo xtask test python examples` installs what the examples need, and passes it in the variables that these tests name.
+//! `cargo xtask test python languages examples` installs what the examples need, and passes it in the variables that these tests name.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -65,7 +65,7 @@ fn fails_only_with_a_lost_write(
 
 fn variable(name: &str) -> OsString {
     std::env::var_os(name)
-        .unwrap_or_else(|| panic!("{name} is not set: run `cargo xtask test python examples`"))
+        .unwrap_or_else(|| panic!("{name} is not set: run `cargo xtask test python languages examples`"))
 }
 
 /// Returns `PATH` with the folder of `vitrine-servers` in front.
@@ -89,15 +89,6 @@ fn passes(command: &mut Command) {
 #[test]
 fn it_does_what_the_npm_package_does() {
     let tests = ["servers", "faults"].map(|name| root().join(format!("tests/package/{name}.test.mjs")));
-    passes(Command::new("node").arg("--test").args(tests).env("VITRINE_SERVERS", PROGRAM));
-}
-
-#[test]
-fn it_takes_the_options_of_each_release() {
-    let folders = std::fs::read_dir(root().join("tests/released")).unwrap();
-    let tests = folders.map(|folder| folder.unwrap().path().join("npm/servers.test.mjs"));
-    let tests: Vec<PathBuf> = tests.filter(|file| file.is_file()).collect();
-    assert!(!tests.is_empty(), "tests/released has no release");
     passes(Command::new("node").arg("--test").args(tests).env("VITRINE_SERVERS", PROGRAM));
 }
 
@@ -144,7 +135,7 @@ fn cargo_with_prebuilt_program(folder: &Path) -> PathBuf {
 }
 
 #[test]
-fn the_wheel_runs_the_example_the_plugins_tests_and_the_released_programs() {
+fn the_wheel_runs_the_example_and_the_plugins_tests() {
     let home = TempDir::new().unwrap();
     let (python, bin) = if cfg!(windows) { ("python", ".venv/Scripts") } else { ("python3", ".venv/bin") };
     passes(Command::new(python).args(["-m", "venv", ".venv"]).current_dir(&home));
@@ -178,11 +169,7 @@ fn the_wheel_runs_the_example_the_plugins_tests_and_the_released_programs() {
     std::fs::copy(root().join("docs/PYTHON.md"), suite.path().join("PYTHON.md")).unwrap();
     let own = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/python").read_dir().unwrap();
     let own = own.map(Result::unwrap).filter(|it| it.path().is_file());
-    let releases = std::fs::read_dir(root().join("tests/released")).unwrap();
-    let folders = releases.filter_map(|release| release.unwrap().path().join("python").read_dir().ok());
-    let released: Vec<_> = folders.flatten().map(Result::unwrap).filter(|it| it.path().is_file()).collect();
-    assert!(!released.is_empty(), "tests/released has no program for pytest");
-    for file in own.chain(released) {
+    for file in own {
         std::fs::copy(file.path(), suite.path().join(file.file_name())).unwrap();
     }
     passes(pytest(suite.path()).args(["-n2", "--strict-markers"]));
@@ -190,7 +177,7 @@ fn the_wheel_runs_the_example_the_plugins_tests_and_the_released_programs() {
 
 /// With `GO111MODULE=off`, go-redis must be in `GOPATH`. Otherwise the test downloads its current version.
 #[test]
-#[ignore = "needs Go and go-redis: run `cargo xtask test examples`"]
+#[ignore = "needs Go and go-redis: run `cargo xtask test languages`"]
 fn the_example_in_go_fails_when_a_write_is_lost() {
     let go_test = |code: &str, folder: &Path, filter: &str| {
         // Without modules, Go resolves the suffix /v9 only for a package that is in GOPATH and has a go.mod.
@@ -241,7 +228,7 @@ fn the_example_in_java_with_jedis_fails_when_a_write_is_lost() {
 
 /// For machines that cannot get Jedis. It checks everything in the example except how Jedis behaves.
 #[test]
-#[ignore = "needs Java, JUnit and org.json: run `cargo xtask test examples`"]
+#[ignore = "needs Java, JUnit and org.json: run `cargo xtask test languages`"]
 fn the_example_in_java_with_a_stub_fails_when_a_write_is_lost() {
     test_java(Some(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/jedis-stub")));
 }

@@ -17,7 +17,7 @@ function digest(text) {
 
 /** `root` is the repository, and `site` the folder that becomes dist/. */
 export async function writeArchive(root, site) {
-  const released = join(root, "tests/released");
+  const released = join(root, "tests/stored");
   const releases = (await readdir(released)).filter((name) => !WITHOUT_COURSE_RESULTS.includes(name));
   const folders = [join(root, "static/lessons"), ...releases.map((name) => join(released, name, "lessons"))];
 

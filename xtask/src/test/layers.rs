@@ -49,7 +49,7 @@ impl Steps<'_> {
         self.format_and_clippy();
         self.step("default features", |_| {
             // Separately, because an example gets the features of the dev-dependencies.
-            [&["--lib"][..], &["--example", "inference"]].into_iter().try_for_each(|target| {
+            [&["--lib"][..]].into_iter().try_for_each(|target| {
                 let mut cargo = native_cargo("clippy");
                 cargo.args(["--package", "vitrine-core"]).args(target).args(["--", "-D", "warnings"]);
                 let hint = "This is what a user's test compiles. See core/sim/platforms/no_kubernetes.rs.";

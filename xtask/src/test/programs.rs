@@ -47,8 +47,7 @@ impl Program {
 /// Compiles all tests, and the programs that they start.
 pub fn all() -> Result<Build> {
     let mut build = Build::default();
-    // The example is only type-checked.
-    build.other_crates(&["--tests", "--test", END_TO_END, "--example", "released_api"])?;
+    build.other_crates(&["--tests", "--test", END_TO_END])?;
     build.optimized_crates()?;
     Ok(build)
 }

@@ -66,7 +66,7 @@ fn a_scenario_and_a_backup_may_be_larger_than_a_configuration_file() {
     let scenario = format!("vitrine 1\nnodes A1\n{files}expect role A1 master within 1s\n");
     vitrine(folder(&[("big.vitrine", scenario.as_bytes())]), "run big.vitrine").expect(0, "PASSED");
 
-    let released = include_str!("../../../../tests/corpus/browser/ca545ae.json");
+    let released = include_str!("../../../../tests/stored/ca545ae/clusters/hosts/indexeddb.json");
     let backup = format!("{released}{}", " ".repeat(17 << 20));
     let files =
         folder(&[("cluster.vitrine.json", backup.as_bytes()), ("get.sh", b"redis-cli -c -h A1 GET color\n")]);

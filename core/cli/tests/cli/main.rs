@@ -32,6 +32,7 @@ mod restrictions;
 mod scenarios;
 mod server_files;
 mod snapshots;
+mod stored;
 mod surroundings;
 
 use std::io::Write;

@@ -77,7 +77,7 @@ fn verbose_shows_steps_replies_and_logs_in_time_order() {
 
 #[test]
 fn a_released_link_keeps_its_hash() {
-    let link = include_str!("../../../../tests/released/21f5954/shared.link").trim();
+    let link = include_str!("../../../../tests/stored/21f5954/shared.link").trim();
     assert_eq!(report("", &format!("https://example.org/#s={link}"))["hash"], "439503bde6de1b95");
 }
 

@@ -77,6 +77,12 @@ pub fn lessons() -> Vec<(String, String)> {
     names.into_iter().map(|name| (text_of(&name), name)).map(|(text, name)| (name, text)).collect()
 }
 
+/// Some of the [`lessons`], for a test that takes long on each. It has all of them if `VITRINE_LESSON` is set, and in the release check.
+pub fn sample_of_lessons() -> Vec<(String, String)> {
+    let is_chosen = std::env::var_os("VITRINE_LESSON").is_some();
+    vitrine_launch::sample(lessons(), if is_chosen { 1 } else { 13 })
+}
+
 pub fn text_of(name: &str) -> String {
     std::fs::read_to_string(folder().join(format!("{name}.md")))
         .unwrap_or_else(|why| panic!("{name}.md: {why}"))

@@ -21,7 +21,7 @@ in_every_browser!(
 );
 
 /// What the page of the first release stored.
-const RELEASED: &str = include_str!("../../../corpus/browser/ca545ae.json");
+const RELEASED: &str = include_str!("../../../stored/ca545ae/clusters/hosts/indexeddb.json");
 
 /// A dump of which no more than the beginning was copied.
 const CUT_DUMP: &str = "new TextEncoder().encode('REDIS0012')";
@@ -406,19 +406,18 @@ async fn what_later_releases_stored_opens_whole(kind: Kind) {
     let bench = Bench::new().await.using(kind);
     let browser = bench.open().await;
     let page = &browser.page;
-    let corpus = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../corpus/browser");
-    let read = |name: String| std::fs::read_to_string(corpus.join(&name)).expect(&name);
-    let names =
-        std::fs::read_dir(&corpus).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    let stores = names.filter_map(|name| name.strip_suffix(".json").map(str::to_owned));
+    let releases = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../stored")).unwrap();
+    let folders = releases.filter_map(|it| std::fs::read_dir(it.unwrap().path().join("clusters")).ok());
+    let mut clusters = Vec::from_iter(folders.flatten().map(|it| it.unwrap().path()));
     // The first release has a test of its own.
-    let releases: Vec<String> =
-        stores.filter(|name| !name.ends_with("-answers") && name != "ca545ae").collect();
-    assert!(releases.len() >= 2, "{releases:?}");
-    for release in releases {
-        open_stored(&bench, page, &read(format!("{release}.json"))).await;
-        has_answers(page, &read(format!("{release}-answers.json"))).await;
-        if release == "ae4e1d8" {
+    clusters.retain(|folder| !folder.ends_with("ca545ae/clusters/hosts"));
+    assert!(clusters.len() >= 10, "{clusters:?}");
+
+    for folder in clusters {
+        let read = |name: &str| std::fs::read_to_string(folder.join(name)).expect(name);
+        open_stored(&bench, page, &read("indexeddb.json")).await;
+        has_answers(page, &read("answers.json")).await;
+        if folder.ends_with("ae4e1d8/clusters/hosts") {
             let ttl = page.command("cluster", &["HPTTL", "cart", "FIELDS", "1", "f"]).await.unwrap();
             assert!(ttl[0].as_f64().is_some_and(|ms| ms > 1e10), "{ttl}");
         }

@@ -178,7 +178,7 @@ async fn homework_from_an_earlier_release_is_graded_by_its_own_text() {
         let record = json!({ "heading": heading, "engine": 0xede6_efcd_f7b5_847c_u64, "cost_model": 3, "entries": [] });
         format!("https://example.org/#r={}\n", text_to_link(&format!("result 1\n{record}")).unwrap())
     };
-    let released = include_str!("../../../released/4e898c8/lessons/memory-full.md");
+    let released = include_str!("../../../stored/4e898c8/lessons/memory-full.md");
     let edited = released.replacen("expect ", "# expect ", 1);
 
     let bench = Bench::for_panels();

@@ -1,7 +1,7 @@
-//! Tests every lesson with simulated learners, honest and cheating.
+//! Tests lessons with simulated learners, honest and cheating: a sample, or all with `VITRINE_EXHAUSTIVE=1`.
 
 use vitrine_protocol::lesson::text::{Lesson, Task};
-use vitrine_session::testing::{Cheat, Strategy, Trial, lessons};
+use vitrine_session::testing::{Cheat, Strategy, Trial, lessons, sample_of_lessons};
 
 fn findings(text: &str, wanted: impl Fn(&Strategy) -> bool) -> Vec<String> {
     let lesson = match Lesson::parse(text) {
@@ -15,7 +15,7 @@ fn findings(text: &str, wanted: impl Fn(&Strategy) -> bool) -> Vec<String> {
 
 fn every_lesson_passes(wanted: impl Fn(&Strategy) -> bool) {
     let mut wrong = Vec::new();
-    for (name, text) in lessons() {
+    for (name, text) in sample_of_lessons() {
         let start = std::time::Instant::now();
         wrong.extend(findings(&text, &wanted).iter().map(|why| format!("{name}.md: {why}")));
         println!("{name}: {:.1?}", start.elapsed());
@@ -38,7 +38,7 @@ fn every_lesson_accepts_alternatives_and_rejects_shortcuts() {
 #[test]
 fn no_lesson_gets_a_warning() {
     let mut wrong = Vec::new();
-    for (name, text) in lessons() {
+    for (name, text) in sample_of_lessons() {
         let lesson = Lesson::parse(&text).unwrap();
         let spoilers =
             Strategy::all(&lesson).into_iter().filter(|way| matches!(way, Strategy::Spoiled { .. }));

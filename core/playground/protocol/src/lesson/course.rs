@@ -145,7 +145,7 @@ mod tests {
     #[test]
     fn released_lessons_still_parse_and_keep_their_addresses() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-        let releases = std::fs::read_dir(root.join("tests/released")).unwrap();
+        let releases = std::fs::read_dir(root.join("tests/stored")).unwrap();
         let folders =
             releases.filter_map(|release| std::fs::read_dir(release.unwrap().path().join("lessons")).ok());
         let files: Vec<_> = folders.flatten().map(|file| file.unwrap().path()).collect();

@@ -1,7 +1,7 @@
 //! Recognizes the text that a lesson had in a release, so that homework stays valid when the site is updated.
 //!
 //! released.txt has a line for each such text: its digest and the lesson's name.
-//! `VITRINE_BLESS=1 cargo test -p vitrine-protocol lesson::released` writes it from tests/released.
+//! `VITRINE_BLESS=1 cargo test -p vitrine-protocol lesson::released` writes it from tests/stored.
 
 use sha2::{Digest, Sha256};
 
@@ -43,7 +43,7 @@ mod tests {
     #[test]
     fn the_list_has_every_released_text() {
         let package = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let releases = std::fs::read_dir(package.join("../../../tests/released")).unwrap();
+        let releases = std::fs::read_dir(package.join("../../../tests/stored")).unwrap();
         let folders = releases.filter_map(|it| std::fs::read_dir(it.unwrap().path().join("lessons")).ok());
 
         let mut texts = BTreeSet::new();
@@ -61,7 +61,7 @@ mod tests {
 
     #[test]
     fn a_text_counts_only_unchanged_and_under_its_own_name() {
-        let text = include_str!("../../../../../tests/released/4e898c8/lessons/failover.md");
+        let text = include_str!("../../../../../tests/stored/4e898c8/lessons/failover.md");
         assert!(is_released("failover", text));
         assert!(is_released("failover", &text.replace('\n', "\r\n")));
         assert!(!is_released("failover", &text.replace("crash A2", "kill A2")));
@@ -76,7 +76,7 @@ mod tests {
 
     #[test]
     fn a_translation_counts_under_both_names() {
-        let text = include_str!("../../../../../tests/released/4e898c8/lessons/welcome.de.md");
+        let text = include_str!("../../../../../tests/stored/4e898c8/lessons/welcome.de.md");
         assert!(is_released("welcome", text) && is_released("welcome.de", text));
     }
 }

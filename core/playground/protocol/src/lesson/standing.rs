@@ -133,7 +133,7 @@ mod tests {
     #[test]
     fn every_released_text_is_complete_whatever_the_site_has_now() {
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-        let files = std::fs::read_dir(root.join("tests/released/4e898c8/lessons")).unwrap();
+        let files = std::fs::read_dir(root.join("tests/stored/4e898c8/lessons")).unwrap();
         for file in files.map(|file| file.unwrap().path()) {
             let name = file.file_stem().unwrap().to_str().unwrap();
             let text = std::fs::read_to_string(&file).unwrap();
@@ -146,7 +146,7 @@ mod tests {
 
     #[test]
     fn only_the_site_may_add_a_hold() {
-        let old = include_str!("../../../../../tests/released/21f5954/lessons/announced-address.md");
+        let old = include_str!("../../../../../tests/stored/21f5954/lessons/announced-address.md");
         let new = include_str!("../../../../../static/lessons/announced-address.md");
         assert_eq!(Standing::of(old, &[Ok(Some(new.to_owned()))]), Standing::Reworded);
         assert_eq!(Standing::of(new, &[Ok(Some(old.to_owned()))]), Standing::Differs);
@@ -165,8 +165,8 @@ mod tests {
 
     #[test]
     fn a_released_text_is_only_reworded_unless_it_is_graded_differently() {
-        let released = include_str!("../../../../../tests/released/21f5954/lessons/failover.md");
-        let current = include_str!("../../../../../tests/released/b17a129/lessons/failover.md");
+        let released = include_str!("../../../../../tests/stored/21f5954/lessons/failover.md");
+        let current = include_str!("../../../../../tests/stored/b17a129/lessons/failover.md");
         let with_goal = [Ok(Some(current.to_owned()))];
         assert_eq!(Standing::of(released, &with_goal), Standing::Shorter);
         assert_eq!(Standing::of(&released.replace("crash A2", "kill A2"), &with_goal), Standing::Differs);

@@ -133,8 +133,7 @@ mod tests {
     #[test]
     fn every_released_step_leads_to_a_step() {
         let mut wrong = Vec::new();
-        for release in std::fs::read_dir(root().join("tests/released")).unwrap().map(|it| it.unwrap().path())
-        {
+        for release in std::fs::read_dir(root().join("tests/stored")).unwrap().map(|it| it.unwrap().path()) {
             for (name, then, today) in released(&release) {
                 for step in (0..then.steps.len()).map(|index| StepName { index, slug: None }) {
                     assert!(step.index_in(&today) < today.steps.len());
@@ -156,7 +155,7 @@ mod tests {
     #[test]
     fn a_lesson_whose_steps_have_changed_says_where_they_went() {
         let titles = |lesson: &Lesson| Vec::from_iter(lesson.steps.iter().map(|step| step.title.clone()));
-        let lessons = released(&root().join("tests/released").join(NUMBERED_RELEASE));
+        let lessons = released(&root().join("tests/stored").join(NUMBERED_RELEASE));
         assert!(lessons.len() > 50);
 
         let mut wrong = Vec::new();

@@ -6,8 +6,8 @@ mod judge;
 mod live;
 mod moves;
 mod pods;
-mod released;
 mod site;
+mod stored;
 
 use vitrine_experiment::task::finish;
 use vitrine_oncall::shift::Shift;

@@ -46,10 +46,11 @@ fn the_reference_solution_varies_and_links_lead_to_lessons() {
 }
 
 fn check_level(level: u8) {
-    for (seed, (name, text)) in (0..).zip(incidents()) {
-        if Incident::parse(&text, seed).unwrap().rules.level == level {
-            assert_eq!(finish(problems(&text, seed)), [""; 0], "{name}, seed {seed}");
-        }
+    let has_level = |(seed, (_, text)): &(u64, (String, String))| {
+        Incident::parse(text, *seed).unwrap().rules.level == level
+    };
+    for (seed, (name, text)) in vitrine_launch::sample((0..).zip(incidents()).filter(has_level), 4) {
+        assert_eq!(finish(problems(&text, seed)), [""; 0], "{name}, seed {seed}");
     }
 }
 

@@ -14,7 +14,7 @@ use vitrine_protocol::{FromWorker, ToEngine};
 use vitrine_session::engine::testing::{formed, pass, printed};
 use vitrine_session::engine::{Engine, Flow};
 use vitrine_session::memory::Memory;
-use vitrine_session::testing::lessons;
+use vitrine_session::testing::{lessons, sample_of_lessons};
 
 const WELCOME: &str = include_str!("../../../../../static/lessons/welcome.md");
 
@@ -126,7 +126,7 @@ impl Learner {
 #[test]
 fn pressing_only_the_foot_gets_through_every_lesson() {
     let mut wrong = Vec::new();
-    for (name, text) in lessons() {
+    for (name, text) in sample_of_lessons() {
         let mut learner = Learner::new(&text, 0);
         for _ in 0..100 {
             learner.read(500);
@@ -242,7 +242,7 @@ fn every_lesson_but_the_last_of_a_path_or_the_list_leads_to_another() {
         let next = following(&Lesson::parse(&text).unwrap(), Some(&name), &course);
         assert_eq!(next.is_none(), last.contains(&&name), "{name}");
     }
-    let released = include_str!("../../../../../tests/released/b17a129/lessons/welcome.md");
+    let released = include_str!("../../../../../tests/stored/b17a129/lessons/welcome.md");
     let linked = following(&Lesson::parse(released).unwrap(), Some("../mine/first"), &[]);
     assert_eq!(linked, Some(("../mine/keys".into(), "Keys and values".into())));
 }

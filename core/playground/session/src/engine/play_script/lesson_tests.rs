@@ -37,8 +37,7 @@ fn the_setup_a_button_and_a_typed_command_are_rerun_after_an_edit() {
 #[test]
 fn a_rerun_of_a_lesson_gets_the_same_replies() {
     for name in ["lists", "lost-in-failover"] {
-        let file =
-            format!("{}/../../../tests/released/b17a129/lessons/{name}.md", env!("CARGO_MANIFEST_DIR"));
+        let file = format!("{}/../../../tests/stored/b17a129/lessons/{name}.md", env!("CARGO_MANIFEST_DIR"));
         let mut engine = opened(&std::fs::read_to_string(file).unwrap(), 2);
         wait_ms(&mut engine, 200);
         engine.continue_in_play();

@@ -112,8 +112,7 @@ fn a_written_scenario_opens_at_its_end_or_at_any_instant() {
 
 #[test]
 fn released_links_open_as_scripts() {
-    let releases =
-        std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/released")).unwrap();
+    let releases = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/stored")).unwrap();
     let links = releases.filter_map(|it| std::fs::read_to_string(it.ok()?.path().join("shared.link")).ok());
     let mut count = 0;
     for link in links {
@@ -123,6 +122,23 @@ fn released_links_open_as_scripts() {
         count += 1;
     }
     assert!(count >= 4);
+}
+
+/// A `.txt` file has the steps and replies that the release showed for the link beside it.
+#[test]
+fn every_kind_of_stored_link_shows_its_steps() {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/stored/c3b4b3b/links");
+    let mut files = Vec::from_iter(std::fs::read_dir(folder).unwrap().map(|it| it.unwrap().path()));
+    files.retain(|file| file.extension().is_some_and(|ending| ending == "txt"));
+    assert_eq!(files.len(), 16);
+
+    for file in files {
+        let link = std::fs::read_to_string(file.with_extension("link")).unwrap();
+        let mut reader = shown(link[link.find("#s=").unwrap()..].trim(), None);
+        assert_eq!(reader.cover().unwrap().trouble, "", "{}", file.display());
+        let steps = transcript(&mut reader).join("\n") + "\n";
+        assert_eq!(steps, std::fs::read_to_string(&file).unwrap(), "{}", file.display());
+    }
 }
 
 #[test]

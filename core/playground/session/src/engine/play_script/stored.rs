@@ -2,7 +2,7 @@
 //!
 //! A stored script is a list of *parts*, each a JSON text: the [`Head`], the [`StoredOrigin`], and then the steps in
 //! groups of [`GROUP_LEN`]. A commit writes only the parts that have changed. The format is released, and
-//! `stored_sample.json` must always open.
+//! the samples in tests/stored must always open.
 //!
 //! Restoring runs no step again, because the nodes start from their stored files. The steps are listed with their
 //! stored results, and followed by a power loss. Only an edit runs them again.

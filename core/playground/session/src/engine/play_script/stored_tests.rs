@@ -224,7 +224,8 @@ fn a_script_that_cannot_be_read_is_not_ignored() {
 
 #[test]
 fn the_released_format_opens() {
-    let script = serde_json::from_str::<Vec<serde_json::Value>>(include_str!("stored_sample.json")).unwrap();
+    let sample = include_str!("../../../../../../tests/stored/c3b4b3b/script.json");
+    let script = serde_json::from_str::<Vec<serde_json::Value>>(sample).unwrap();
     let script = script.iter().map(ToString::to_string).collect();
     let mut engine = opened(&Stored { script, ..stored(&mut single(&[":run for 60s"])) });
     let expected = [

@@ -329,8 +329,10 @@ fn a_world_whose_only_node_is_refused_has_started() {
 
 #[test]
 fn what_the_first_release_stored_opens_as_a_file() {
-    let mut engine =
-        Engine::open_backup(include_str!("../../../../../../tests/corpus/browser/ca545ae.json")).unwrap();
+    let mut engine = Engine::open_backup(include_str!(
+        "../../../../../../tests/stored/ca545ae/clusters/hosts/indexeddb.json"
+    ))
+    .unwrap();
     assert_eq!(engine.boot().opened, "From a saved cluster of 6\u{a0}nodes.");
     until_started(&mut engine);
     let keys: u64 = engine.state().cluster.nodes.iter().filter(|n| n.master).map(|n| n.keys).sum();

@@ -215,7 +215,7 @@ fn try_solutions(
     let path = format!("{}/../../../tests/corpus/{file}", env!("CARGO_MANIFEST_DIR"));
     let cases = std::fs::read_to_string(path).unwrap();
     let mut wrong = Vec::new();
-    for case in cases.split("\n\n").skip(1) {
+    for case in vitrine_launch::sample(cases.split("\n\n").skip(1), 10) {
         let (heading, lines) = case.split_once('\n').unwrap();
         let (name, words) = heading.split_once(": ").unwrap();
         let text = text_of(name);

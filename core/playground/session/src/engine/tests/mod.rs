@@ -25,10 +25,10 @@ mod pending;
 mod pod_lessons;
 mod pods;
 mod rehearsal;
-mod released;
-mod released_results;
 mod sentinel;
 mod slot_move;
+mod stored_clusters;
+mod stored_results;
 mod why_versions;
 mod written_lessons;
 

@@ -147,7 +147,8 @@ pub fn from_text(text: &str) -> Result<Records, BackupError> {
 mod tests {
     use super::*;
 
-    const RELEASED: &str = include_str!("../../../../../../tests/corpus/browser/ca545ae.json");
+    const RELEASED: &str =
+        include_str!("../../../../../../tests/stored/ca545ae/clusters/hosts/indexeddb.json");
 
     #[test]
     fn an_exported_store_round_trips() {

@@ -96,9 +96,13 @@ fn compare_with_ledger(world: &World, asked: &ShardWrites, context: &str) -> [us
 }
 
 #[test]
-fn the_view_agrees_with_the_ledger_in_100_sweep_seeds() {
+fn the_view_agrees_with_the_ledger_in_sweep_seeds() {
     let [mut losses, mut writes] = [0, 0];
-    for seed in (0..5).flat_map(|family| (0..20).map(move |seed| family * 10_000_000 + seed)) {
+    let seeds = vitrine_launch::sample(
+        (0..5).flat_map(|family| (0..20).map(move |seed| family * 10_000_000 + seed)),
+        7,
+    );
+    for &seed in &seeds {
         let mut case = RandomTest::draw(seed, 1);
         case.until_us -= 35_000_000;
         case.deeds.retain(|deed| deed.at_us <= case.until_us);
@@ -117,7 +121,10 @@ fn the_view_agrees_with_the_ledger_in_100_sweep_seeds() {
         compare(&world, true, 100_000);
         compare(&world, true, 2_100_000);
     }
-    assert!(losses >= 20 && writes >= 5_000, "only {losses} losses and {writes} writes were compared");
+    assert!(
+        losses >= seeds.len() / 5 && writes >= 50 * seeds.len(),
+        "only {losses} losses and {writes} writes were compared"
+    );
 }
 
 #[test]

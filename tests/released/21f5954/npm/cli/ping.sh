@@ -1,1 +1,0 @@
-redis-cli -p 6379 PING
