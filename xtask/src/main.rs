@@ -6,6 +6,7 @@
 //!
 //! - [`progress`] prints steps with their elapsed seconds;
 //! - [`process`] runs other programs: with a log, a heartbeat, a time limit, and a clean environment;
+//! - [`compiler`] has the settings of that environment that shorten builds;
 //! - [`os`] has what differs between Windows and the other systems;
 //! - [`paths`] knows where the repository, the build folders and the cache of tools are;
 //! - [`setup`] installs what is missing and hands back the [`setup::Tools`] that other commands run with;
@@ -13,6 +14,7 @@
 
 mod bench;
 mod budgets;
+mod compiler;
 mod os;
 mod other_systems;
 mod package;
@@ -41,12 +43,14 @@ cargo xtask <command>
   build [--dev]         build the page into dist/, a static site (release; --dev: quick and large)
   package [--files]     the npm package: vitrine-VERSION.tgz, with the page and with servers for tests
   wheel [OPTION …]      the Python wheel, in target/wheels: vitrine-servers and a pytest plugin; options go to `maturin build`
+  publish [OPTION …]    upload the crates that crates.io lacks, and wait for its rate limit; options go to `cargo publish`
   test -p CRATE [FILTER]
                         the native tests of one crate, such as session, or those whose names contain FILTER
   test quick            format, clippy and the unit tests; needs nothing but Rust
   test [--rest | --all | layer …]
-                        the layers native, wasm and smoke. --rest runs the rest of the gate instead: lint, page, browser
-                        and python. --all runs both, and examples, git, firefox, webkit, oldest, systems and wine.
+                        the layers native, wasm and smoke. --rest runs the rest of the gate instead: lint, long, scripts,
+                        page, browser, python and languages. --all runs both, and exhaustive, chromium, examples, git,
+                        firefox, webkit, oldest, systems and wine.
                         For CI: --strict fails if a step is not run; --prebuilt tests what `package` built earlier
   format                run rustfmt on every source file
   bench engine [--rounds N] [--quick] [--only TEXT] [--server PATH]

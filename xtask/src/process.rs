@@ -7,7 +7,7 @@
 //!   `CARGO_MANIFEST_DIR`, a library path into the running toolchain …). Another cargo, above all one of another version,
 //!   must not see them: they break it or make it rebuild everything. [`command`] takes them away.
 
-use crate::{os, paths, progress};
+use crate::{compiler, os, paths, progress};
 use anyhow::{Context, Result, bail};
 use std::ffi::OsStr;
 use std::fs::File;
@@ -48,6 +48,7 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
             };
         }
     }
+    compiler::configure(&mut command);
     // No program started from here may wait for an answer on the keyboard.
     command.stdin(Stdio::null());
     command

@@ -16,7 +16,7 @@ pub use files::copy;
 
 use crate::process::{self, Step};
 use crate::setup::{self, Needs, Tools};
-use crate::{os, paths, progress};
+use crate::{compiler, os, paths, progress};
 use anyhow::{Context, Result, bail};
 use std::net::{Ipv4Addr, TcpListener};
 use std::time::{Duration, SystemTime};
@@ -83,6 +83,7 @@ pub fn serve_command(args: &[&str]) -> Result<()> {
         return dev::serve(listener);
     }
     drop(listener);
+    compiler::build_without_incremental_state();
     let stage = match quick::build(&paths::dist_dir()) {
         Ok(()) => PageBuild::Quick,
         Err(why) => {

@@ -139,14 +139,25 @@ impl Program {
         let wasm = paths::wasm_target_dir().join(format!("wasm32-unknown-unknown/{PROFILE}/{name}.wasm"));
         let linked_at = wasm.metadata().and_then(|file| file.modified());
         let linked_at = Some(linked_at.with_context(|| format!("cannot read {}", wasm.display()))?);
-        if linked_at != self.linked_at {
+        if linked_at == self.linked_at {
+            return Ok(());
+        }
+
+        // The output of an earlier command is reused too: `cargo xtask test` often follows `cargo xtask serve`.
+        let (folder, stamp_file) = (scratch.join(name), scratch.join(format!("{name}.linked")));
+        let stamp = format!("{linked_at:?}");
+        if std::fs::read_to_string(&stamp_file).is_ok_and(|found| found == stamp) {
+            self.files = files::read(&folder, "")?;
+        } else {
             let mut bindgen = tools.wasm_command("wasm-bindgen");
             // The names of unoptimized generic code are larger than the code, and slow to demangle. A panic names its file and line anyway.
             bindgen.arg(wasm).args(["--no-demangle", "--remove-name-section"]);
             bindgen.args(["--target", "web", "--no-typescript", "--out-dir"]);
-            self.files = output_of(&format!("wasm-bindgen {name}"), bindgen, &scratch.join(name))?;
-            self.linked_at = linked_at;
+            self.files = output_of(&format!("wasm-bindgen {name}"), bindgen, &folder)?;
+            std::fs::write(&stamp_file, stamp)
+                .with_context(|| format!("cannot write {}", stamp_file.display()))?;
         }
+        self.linked_at = linked_at;
         Ok(())
     }
 }

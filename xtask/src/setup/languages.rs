@@ -138,20 +138,26 @@ fn go_packages() -> Result<PathBuf> {
     Ok(dir.join("usr/share/gocode"))
 }
 
-/// Finds or installs a JDK, JUnit and org.json. Jedis is included only with [`CURRENT_CLIENTS`], because Debian does not have it.
-pub fn java() -> Result<Variables> {
+fn ensure_jdk() -> Result<()> {
     if process::find_on_path("javac").is_none() {
         system::apt_install(&["default-jdk-headless"], "a JDK")?;
     }
-    let classpath = if uses_current_clients() {
-        maven_jars()?.join("*").into()
-    } else {
-        system::apt_install(&["junit5", "libandroid-json-java"], "JUnit and org.json")?;
-        std::env::join_paths(
-            DEBIAN_JARS.map(|name| Path::new("/usr/share/java").join(format!("{name}.jar"))),
-        )?
-    };
-    Ok(vec![("CLASSPATH", classpath)])
+    Ok(())
+}
+
+/// Finds or installs a JDK, and Debian's JUnit and org.json. Debian does not have Jedis.
+pub fn java_without_jedis() -> Result<Variables> {
+    ensure_jdk()?;
+    system::apt_install(&["junit5", "libandroid-json-java"], "JUnit and org.json")?;
+    let jars = DEBIAN_JARS.map(|name| Path::new("/usr/share/java").join(format!("{name}.jar")));
+    Ok(vec![("CLASSPATH", std::env::join_paths(jars)?)])
+}
+
+/// Finds or installs a JDK, JUnit and Jedis.
+pub fn java_with_jedis() -> Result<Variables> {
+    ensure!(uses_current_clients(), "only Maven Central has Jedis: set {CURRENT_CLIENTS}=1");
+    ensure_jdk()?;
+    Ok(vec![("CLASSPATH", maven_jars()?.join("*").into())])
 }
 
 /// Returns a folder with Jedis, JUnit and their dependencies.

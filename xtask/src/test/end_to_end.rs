@@ -1,5 +1,6 @@
 //! The layers that drive a page in a browser: `smoke` on the quick page, the others on the optimized one.
 
+use super::gate;
 use super::in_browser::with_browser;
 use super::layers::LIVE;
 use super::pool::Job;
@@ -19,7 +20,7 @@ const IN_FIREFOX: &str = "::firefox::";
 const IN_WEBKIT: &str = "::webkit::";
 /// The prefix of the tests that run a documented example in Rust, Go or Java.
 pub(super) const EXAMPLES: &str = "the_example_in_";
-/// The test that installs the wheel, and runs the pytest plugin's tests and its released programs.
+/// The test that installs the wheel, and runs the pytest plugin's tests.
 pub(super) const WHEEL: &str = "the_wheel_";
 /// The test in which npm clones the repository and compiles xtask.
 const FROM_GIT: &str = "package::it_installs_from_git";
@@ -37,9 +38,20 @@ impl Steps<'_> {
         self.tests(name, |tools| jobs(tools, &[SMOKE], &[("VITRINE_DIST", quick_page().into())]));
     }
 
-    pub fn chromium(&mut self) {
-        let elsewhere = [IN_FIREFOX, IN_WEBKIT, EXAMPLES, WHEEL, FROM_GIT].map(|name| ["--skip", name]);
-        self.on_page("end-to-end tests in Chromium", elsewhere.as_flattened());
+    pub fn journeys_and_storage(&mut self) {
+        let others = [IN_FIREFOX, IN_WEBKIT].map(|name| ["--skip", name]);
+        let selected = gate::in_chromium();
+        self.on_page("journeys and storage in Chromium", &[&selected, others.as_flattened()].concat());
+        if self.has_page {
+            self.all_have_run("browser tests", &selected);
+        }
+    }
+
+    pub fn rest_in_chromium(&mut self) {
+        let elsewhere =
+            [IN_FIREFOX, IN_WEBKIT, EXAMPLES, WHEEL, FROM_GIT].into_iter().chain(gate::in_chromium());
+        let filter = Vec::from_iter(elsewhere.flat_map(|name| ["--skip", name]));
+        self.on_page("the other end-to-end tests in Chromium", &filter);
     }
 
     /// It tests the last commit, which can differ from the files.

@@ -1,4 +1,4 @@
-//! The layer `python`, which checks the Python package, and the layer `examples`: the documented examples in Rust, Go and Java.
+//! The layers that run the documented examples in Python, Go and Java, and the one for vitrine-core.
 
 use super::end_to_end::{self, EXAMPLES, WHEEL};
 use super::layers::run_step;
@@ -19,20 +19,21 @@ impl Steps<'_> {
         });
     }
 
-    pub fn examples(&mut self) {
-        self.tests("the Rust example", |tools| end_to_end::jobs(tools, &[EXAMPLES], &[]));
+    pub fn languages(&mut self) {
         self.example("the Go example", "go", languages::go());
         match crate::bench::clients::go(&["vet"]) {
             Ok(vet) => self.step("go vet", |_| run_step("go vet", 5, "See its output above.", vet)),
             Err(why) => self.skip("go vet", &format!("{why:#}")),
         }
-        if languages::uses_current_clients() {
-            self.example("the Java example", "java_with_jedis", languages::java());
-        } else {
-            self.example("the Java example with a stub of Jedis", "java_with_a_stub", languages::java());
-            let why = format!("only Maven Central has Jedis: set {}=1", languages::CURRENT_CLIENTS);
-            self.skip("the Java example with Jedis", &why);
-        }
+        let java = languages::java_without_jedis();
+        self.example("the Java example with a stub of Jedis", "java_with_a_stub", java);
+    }
+
+    /// The examples that compile the engine again, or need Maven Central.
+    pub fn examples(&mut self) {
+        let rust = format!("{EXAMPLES}rust_");
+        self.tests("the example of vitrine-core", |tools| end_to_end::jobs(tools, &[&rust], &[]));
+        self.example("the Java example with Jedis", "java_with_jedis", languages::java_with_jedis());
     }
 
     /// Runs the ignored test of one example with these variables, or lists it as not run.

@@ -12,7 +12,9 @@ use std::time::Duration;
 /// How long a build for [`InBrowser`] may take, in seconds.
 const BUILD_LIMIT_S: u64 = 40 * 60;
 
-const QUIET_CHROME: [&str; 6] = [
+const CHROME_FLAGS: [&str; 7] = [
+    // With the default budget, optimizing costs a short test more than it saves.
+    "js-flags=--wasm-tiering-budget=500000000",
     "disable-gpu",
     "disable-quic",
     "no-first-run",
@@ -44,7 +46,7 @@ pub fn with_browser(command: &mut Command, tools: &Tools) {
 pub fn webdriver_json(tools: &Tools) -> Result<PathBuf> {
     let path = paths::target_dir().join("webdriver.json");
     let binary = tools.chrome.as_ref().map(|chrome| format!("\"binary\": {:?}, ", chrome.to_string_lossy()));
-    let args: Vec<String> = QUIET_CHROME.iter().map(|arg| format!("{arg:?}")).collect();
+    let args: Vec<String> = CHROME_FLAGS.iter().map(|arg| format!("{arg:?}")).collect();
     let json = format!(
         "{{\"goog:chromeOptions\": {{{}\"args\": [{}]}}}}\n",
         binary.unwrap_or_default(),

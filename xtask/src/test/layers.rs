@@ -2,6 +2,7 @@
 //!
 //! A *layer* is a group of checks that `cargo xtask test NAME` selects. A *step* is one line of its summary.
 
+use super::gate;
 use super::in_browser::webdriver_json;
 use super::pool::Job;
 use super::programs::{self, Program};
@@ -48,13 +49,10 @@ impl Steps<'_> {
     pub fn lint(&mut self) {
         self.format_and_clippy();
         self.step("default features", |_| {
-            // Separately, because an example gets the features of the dev-dependencies.
-            [&["--lib"][..]].into_iter().try_for_each(|target| {
-                let mut cargo = native_cargo("clippy");
-                cargo.args(["--package", "vitrine-core"]).args(target).args(["--", "-D", "warnings"]);
-                let hint = "This is what a user's test compiles. See core/sim/platforms/no_kubernetes.rs.";
-                run_step("clippy of vitrine-core alone", 30, hint, cargo)
-            })
+            let mut cargo = native_cargo("clippy");
+            cargo.args(["--package", "vitrine-core", "--lib", "--", "-D", "warnings"]);
+            let hint = "This is what a user's test compiles. See core/sim/platforms/no_kubernetes.rs.";
+            run_step("clippy of vitrine-core alone", 30, hint, cargo)
         });
         self.step("docs", |_| {
             let mut cargo = native_cargo("doc");
@@ -134,41 +132,19 @@ impl Steps<'_> {
         self.tests("unit tests", |tools| {
             let skipped = WHOLE_RUNS.iter().chain(&NEED_NODE).chain(&[LIVE]);
             let args = Vec::from_iter(skipped.flat_map(|name| ["--skip", name]));
-            Ok(programs::unit_tests()?.iter().map(|program| program.job(tools, &args)).collect())
+            Ok(jobs(&programs::unit_tests()?, tools, &args))
         });
     }
 
     pub fn native(&mut self) {
-        if let Some(build) = self.produce("compile the native tests", |_| programs::all()) {
-            self.step("each library is compiled once", |_| build.check_compiled_once());
-            let mut compiled = build.into_programs();
-            self.step("code size of the native programs", |_| code_size::check_native(&compiled));
-            compiled.retain(|program| program.is_test && program.name != programs::END_TO_END);
-            // The largest programs have the longest tests, which must not start last.
-            compiled
-                .sort_by_cached_key(|program| Reverse(program.path.metadata().map_or(0, |file| file.len())));
-            self.rust_tests(&compiled);
-        }
-    }
+        let Some(build) = self.produce("compile the native tests", |_| programs::all()) else { return };
+        self.step("each library is compiled once", |_| build.check_compiled_once());
+        let compiled = build.into_programs();
+        self.step("code size of the native programs", |_| code_size::check_native(&compiled));
 
-    /// The steps of the layer `native` that need Node.js and no cargo.
-    pub fn scripts(&mut self) {
-        self.code();
-        self.step("lint of the npm package and the runner", |tools| {
-            let ignored = OLDER_THAN_LINT.iter().map(|path| format!("--ignore-pattern={path}"));
-            let folders = ["web/package/src", "web/code/src", "tests/package", "tests/code", "tests/clients"];
-            oxlint(tools, ignored.chain(folders.map(String::from)))
-        });
-        self.typescript("search", "`node web/search/query.mjs QUERY` shows a query's results.");
-        self.typescript("site", "`node --test tests/site/site.test.mjs` runs this step alone.");
-    }
-
-    fn rust_tests(&mut self, programs: &[Program]) {
-        let jobs = |tools: &Tools, args: &[&str]| {
-            Vec::from_iter(programs.iter().map(|program| program.job(tools, args)))
-        };
-
-        self.tests("native tests", |tools| Ok(jobs(tools, &[])));
+        let programs = native_tests(compiled);
+        let without_long = Vec::from_iter(gate::LONG.iter().flat_map(|name| ["--skip", name]));
+        self.tests("native tests", |tools| Ok(jobs(&programs, tools, &without_long)));
         self.step("documentation tests", |_| {
             let mut cargo = native_cargo("test");
             // With the root package, the libraries have the features that they were compiled with.
@@ -178,14 +154,44 @@ impl Steps<'_> {
             );
             run_step("cargo test --doc", 30, "`cargo test --workspace --doc` runs this step alone.", cargo)
         });
+    }
+
+    /// The native tests that take long, or wait for a real server.
+    pub fn long(&mut self) {
+        let Some(build) = self.produce("compile the long tests", |_| programs::all()) else { return };
+        let programs = native_tests(build.into_programs());
+        self.tests("long tests", |tools| Ok(jobs(&programs, tools, gate::LONG)));
+        self.all_have_run("long tests", gate::LONG);
+
         let name = "tests beside a real redis-server";
-        let live = ["--ignored", LIVE];
+        let live = jobs(&programs, self.tools, &["--ignored", LIVE]);
         match &self.tools.redis {
-            Some(Err(why)) => self.left_out(jobs(self.tools, &live), name, why),
-            _ => self.tests(name, |tools| {
-                Ok(jobs(tools, &live).into_iter().map(|job| job.with_spare_threads(2)).collect())
-            }),
+            Some(Err(why)) => self.left_out(live, name, why),
+            _ => self.tests(name, |_| Ok(live.into_iter().map(|job| job.with_spare_threads(2)).collect())),
         }
+    }
+
+    /// The native tests again, with all cases in place of each sample.
+    pub fn exhaustive(&mut self) {
+        self.tests("exhaustive tests", |tools| {
+            let mut jobs = jobs(&native_tests(programs::all()?.into_programs()), tools, &[]);
+            for job in &mut jobs {
+                job.command.env(vitrine_launch::EXHAUSTIVE, "1");
+            }
+            Ok(jobs)
+        });
+    }
+
+    /// The checks that need Node.js and no cargo.
+    pub fn scripts(&mut self) {
+        self.code();
+        self.step("lint of the npm package and the runner", |tools| {
+            let ignored = OLDER_THAN_LINT.iter().map(|path| format!("--ignore-pattern={path}"));
+            let folders = ["web/package/src", "web/code/src", "tests/package", "tests/code", "tests/clients"];
+            oxlint(tools, ignored.chain(folders.map(String::from)))
+        });
+        self.typescript("search", "`node web/search/query.mjs QUERY` shows a query's results.");
+        self.typescript("site", "`node --test tests/site/site.test.mjs` runs this step alone.");
     }
 
     /// Type-checks web/NAME, lints it and tests/NAME, and runs those tests.
@@ -238,7 +244,7 @@ impl Steps<'_> {
     }
 
     pub fn wasm(&mut self) {
-        self.step("the simulator's tests in Chromium", |tools| {
+        self.step("wasm-pack test in Chromium", |tools| {
             let mut wasm_pack = tools.wasm_command("wasm-pack");
             wasm_pack.args(["test", "--headless", "--chrome", "--mode", "no-install"]);
             if let Some(driver) = &tools.chromedriver {
@@ -275,6 +281,17 @@ pub fn format() -> Result<()> {
     let mut cargo = native_cargo("fmt");
     cargo.args(["--all"]);
     run_step("rustfmt", 5, "What it printed says why.", cargo)
+}
+
+/// Returns the test programs that need no page. The largest have the longest tests, so they come first.
+fn native_tests(mut programs: Vec<Program>) -> Vec<Program> {
+    programs.retain(|program| program.is_test && program.name != programs::END_TO_END);
+    programs.sort_by_cached_key(|program| Reverse(program.path.metadata().map_or(0, |file| file.len())));
+    programs
+}
+
+fn jobs(programs: &[Program], tools: &Tools, args: &[&str]) -> Vec<Job> {
+    programs.iter().map(|program| program.job(tools, args)).collect()
 }
 
 fn with_redis(command: &mut Command, tools: &Tools) {

@@ -4,6 +4,7 @@
 
 mod end_to_end;
 mod examples;
+mod gate;
 mod in_browser;
 mod layers;
 mod one_crate;
@@ -16,6 +17,7 @@ mod workflow;
 
 pub use in_browser::{InBrowser, with_browser};
 
+use crate::compiler;
 use crate::setup::{self, Needs, cross_rust, wine};
 use anyhow::{Result, bail};
 use std::collections::BTreeSet;
@@ -26,9 +28,10 @@ const QUICK: [&str; 2] = ["lint", "unit"];
 /// Without arguments.
 const USUAL: [&str; 3] = ["native", "wasm", "smoke"];
 /// `--rest`: the rest of the *gate*, which every commit must pass.
-const REST: [&str; 4] = ["lint", "page", "browser", "python"];
+const REST: [&str; 7] = ["lint", "long", "scripts", "page", "browser", "python", "languages"];
 /// What `--all`, the *release check*, adds to the gate.
-const RELEASE: [&str; 7] = ["examples", "git", "firefox", "webkit", "oldest", "systems", "wine"];
+const RELEASE: [&str; 9] =
+    ["exhaustive", "chromium", "examples", "git", "firefox", "webkit", "oldest", "systems", "wine"];
 
 /// What the command line asks for.
 #[derive(Debug, PartialEq, Eq)]
@@ -64,7 +67,7 @@ impl<'a> Plan<'a> {
         if plan.layers.is_empty() {
             plan.layers.extend(USUAL);
         }
-        if plan.has_any(&["browser", "git", "firefox", "webkit"]) {
+        if plan.has_any(&["browser", "chromium", "git", "firefox", "webkit"]) {
             plan.layers.insert("page");
         }
         Ok(plan)
@@ -77,25 +80,26 @@ impl<'a> Plan<'a> {
     fn needs(&self) -> Needs {
         Needs {
             page: self.has_any(&["page"]),
-            node: self.has_any(&["page", "native", "smoke", "python", "examples"]),
+            node: self.has_any(&["page", "native", "long", "exhaustive", "scripts", "smoke"])
+                || self.has_any(&["python", "languages", "examples"]),
             wasm_tests: self.has_any(&["wasm"]),
             // One test in Firefox continues what Chromium saved.
-            browser: self.has_any(&["wasm", "smoke", "browser", "git", "firefox", "webkit"]),
+            browser: self.has_any(&["wasm", "smoke", "browser", "chromium", "git", "firefox", "webkit"]),
             other_browsers: self.has_any(&["firefox", "webkit"]),
             python: self.has_any(&["python"]),
-            redis: self.has_any(&["native", "browser", "firefox"]),
+            redis: self.has_any(&["long", "scripts", "chromium", "firefox"]),
             lint: self.has_any(&["lint"]),
         }
     }
 
-    /// Runs those of `layers` that are planned.
-    fn run<'s>(&self, steps: &mut Steps<'s>, layers: &[Layer<'s>]) {
-        layers.iter().filter(|(name, _)| self.layers.contains(name)).for_each(|(_, run)| run(steps));
+    /// Returns the steps of those `layers` that are planned.
+    fn select(&self, layers: &[(&str, Run)]) -> Vec<Run> {
+        layers.iter().filter(|(name, _)| self.layers.contains(name)).map(|(_, run)| *run).collect()
     }
 }
 
-/// A layer's name and its steps.
-type Layer<'a> = (&'static str, fn(&mut Steps<'a>));
+/// Runs some steps of a layer.
+type Run = fn(&mut Steps<'_>);
 
 /// `cargo xtask test [quick | --rest | --all | layer …]`, or `cargo xtask test -p CRATE [FILTER]`.
 pub fn run(args: &[&str]) -> Result<()> {
@@ -104,48 +108,59 @@ pub fn run(args: &[&str]) -> Result<()> {
     }
 
     let plan = Plan::parse(args)?;
+    compiler::build_without_incremental_state();
     let tools = setup::ensure(plan.needs())?;
     if plan.has_any(&["wine"]) {
         // Now, because apt may ask for a password, and both lanes need the compiler. The layer itself says what is missing.
         let _ = (wine::ensure(), cross_rust::ensure());
     }
-    if plan.has_any(&["examples"]) {
+    if plan.has_any(&["languages"]) {
         // Also now, because of apt.
-        let _ = setup::languages::java();
+        let _ = setup::languages::java_without_jedis();
     }
-    let mut steps = Steps::new(&tools);
+    if plan.has_any(&["examples"]) {
+        let _ = setup::languages::java_with_jedis();
+    }
 
     // Compiling one large crate often keeps only one core busy, so layers with different build folders run at the same time.
-    let first = |steps: &mut Steps<'_>| {
-        let lint = if plan.quick { Steps::format_and_clippy } else { Steps::lint };
-        plan.run(steps, &[("lint", lint), ("unit", Steps::unit), ("native", Steps::native)]);
-        plan.run(steps, &[("python", Steps::python), ("examples", Steps::examples)]);
-        plan.run(steps, &[("oldest", Steps::oldest), ("systems", Steps::systems)]);
-    };
-    let second = |steps: &mut Steps<'_>| {
-        let page = if plan.prebuilt { Steps::prebuilt_page } else { Steps::page };
-        plan.run(steps, &[("smoke", Steps::quick_page), ("wasm", Steps::wasm), ("native", Steps::scripts)]);
-        plan.run(steps, &[("page", page), ("wine", Steps::wine)]);
-    };
-    let has_first = plan.has_any(&["lint", "unit", "native", "python", "examples", "oldest", "systems"]);
-    if has_first && plan.has_any(&["smoke", "wasm", "native", "page", "wine"]) {
-        steps.side_by_side(first, second)?;
-    } else {
-        first(&mut steps);
-        second(&mut steps);
-    }
+    let first_lane = plan.select(&[
+        ("lint", if plan.quick { |it| it.format_and_clippy() } else { |it| it.lint() }),
+        ("unit", |it| it.unit()),
+        ("native", |it| it.native()),
+        ("long", |it| it.long()),
+        ("exhaustive", |it| it.exhaustive()),
+        ("python", |it| it.python()),
+        ("languages", |it| it.languages()),
+        ("examples", |it| it.examples()),
+        ("oldest", |it| it.oldest()),
+        ("systems", |it| it.systems()),
+    ]);
+    let second_lane = plan.select(&[
+        ("smoke", |it| it.quick_page()),
+        ("wasm", |it| it.wasm()),
+        ("page", if plan.prebuilt { |it| it.prebuilt_page() } else { |it| it.page() }),
+        ("scripts", |it| it.scripts()),
+        ("wine", |it| it.wine()),
+    ]);
     // These have timeouts in real time, so nothing runs beside them.
-    plan.run(
-        &mut steps,
-        &[
-            ("smoke", Steps::smoke),
-            ("browser", Steps::chromium),
-            ("git", Steps::git),
-            ("firefox", Steps::firefox),
-            ("webkit", Steps::webkit),
-        ],
-    );
-    if plan.has_any(&["browser", "firefox"]) {
+    let alone = plan.select(&[
+        ("smoke", |it| it.smoke()),
+        ("browser", |it| it.journeys_and_storage()),
+        ("chromium", |it| it.rest_in_chromium()),
+        ("git", |it| it.git()),
+        ("firefox", |it| it.firefox()),
+        ("webkit", |it| it.webkit()),
+    ]);
+
+    let mut steps = Steps::new(&tools);
+    let run_all = |layers: &[Run], steps: &mut Steps<'_>| layers.iter().for_each(|run| run(steps));
+    if first_lane.is_empty() || second_lane.is_empty() {
+        run_all(&[first_lane, second_lane].concat(), &mut steps);
+    } else {
+        steps.side_by_side(|steps| run_all(&first_lane, steps), |steps| run_all(&second_lane, steps))?;
+    }
+    run_all(&alone, &mut steps);
+    if plan.has_any(&["chromium", "firefox"]) {
         steps.end_to_end_without_redis();
     }
 
