@@ -188,8 +188,10 @@ function textResponse(name, text) {
 /** Deletes the releases that are neither current nor open in a tab. */
 async function tidy() {
   const now = await state();
+  // A tab can finish opening while the browser makes its list, so these are chosen first.
+  const opened = Object.keys(now.tabs).filter((id) => !opening.has(id));
   const live = (await clients.matchAll({ includeUncontrolled: true })).map(({ id }) => id);
-  for (const id of Object.keys(now.tabs)) if (!live.includes(id) && !opening.has(id)) delete now.tabs[id];
+  for (const id of opened) if (!live.includes(id)) delete now.tabs[id];
   const needed = [STATE, ADDED, now.current, ...Object.values(now.tabs)];
   for (const cache of await cacheNames()) if (!needed.includes(cache)) await caches.delete(PREFIX + cache);
   await saveState();
@@ -330,7 +332,6 @@ async function keepEdited(release, url) {
 /** Does what a tab asks once it runs (static/boot.js). Says whether the page opens offline now, and why an update failed. */
 async function keep(tab, { release, used, isInstalled }) {
   await noteTab(tab.id, release);
-  opening.delete(tab.id);
   const isFirstVisit = !(await state()).current;
   const failure = await inTurn(() => update(tab.url)).catch((cause) => cause);
   const { current } = await state();
@@ -351,6 +352,7 @@ addEventListener("message", (event) => {
 addEventListener("fetch", (event) => {
   const { method, url, mode, destination } = event.request;
   if (method !== "GET" || !url.startsWith(`${location.origin}/`)) return;
+  if (opening.has(event.clientId)) event.waitUntil(clients.get(event.clientId).then((tab) => tab && opening.delete(tab.id)));
   // A browser whose caches fail still gets the page from the server.
   const answerWith = (answer) => event.respondWith(answer(event).catch(() => fetch(event.request)));
   if (hashOf(url)) answerWith(answerHashed);

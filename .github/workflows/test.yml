@@ -37,7 +37,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        layers: [lint scripts, native long, wasm smoke, python languages]
+        layers: [lint, native, wasm smoke, python]
     runs-on: ubuntu-24.04
     container: &debian
       # xtask installs Firefox, WebKit and Wine only on Debian, and Debian 12 has redis-server 7.0.15.
@@ -51,12 +51,6 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           cache-key: ${{ matrix.layers }}
-      # Debian 12's Go is too old for the example.
-      - if: contains(matrix.layers, 'languages')
-        uses: actions/setup-go@v6
-        with:
-          go-version: stable
-          cache: false
       - run: cargo xtask test --strict ${{ matrix.layers }}
 
   page:
@@ -100,7 +94,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        layers: [exhaustive, chromium, examples, git, firefox, webkit, oldest, systems wine]
+        layers: [examples, git, firefox, webkit, oldest, systems wine]
     runs-on: ubuntu-24.04
     container: *debian
     timeout-minutes: 60
@@ -112,6 +106,12 @@ jobs:
       - uses: actions/download-artifact@v8
         with:
           name: page
+      # Debian 12's Go is too old for the example.
+      - if: matrix.layers == 'examples'
+        uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
       # One test installs the npm package from this clone, and a tag is checked out without a branch.
       - run: git switch --force-create main
       - run: cargo xtask test --strict --prebuilt ${{ matrix.layers }}

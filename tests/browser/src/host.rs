@@ -4,6 +4,7 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
+use vitrine_launch::Port;
 use xtask::site::Site;
 
 /// A running server. Dropping it closes its port and all its connections.
@@ -15,7 +16,7 @@ pub struct Host {
 }
 
 impl Host {
-    /// Serves a site on a port of this machine; 0 takes a free one.
+    /// Serves a site on a port of this machine. With 0, it takes one that no other test gets, even after this server has stopped.
     pub fn serving(site: Site, port: u16) -> Host {
         Host::start(Some(site), port)
     }
@@ -26,8 +27,9 @@ impl Host {
     }
 
     fn start(site: Option<Site>, port: u16) -> Host {
+        // The system would give a stopped server's port to another test, whose page would then answer in place of none.
+        let port = if port == 0 { Box::leak(Box::new(Port::free())).number() } else { port };
         let listener = TcpListener::bind(("127.0.0.1", port)).expect("the loopback port is free");
-        let port = listener.local_addr().expect("it is bound").port();
         let is_stopping = Arc::new(AtomicBool::new(false));
         let stops = is_stopping.clone();
         let accepting = thread::spawn(move || {

@@ -1,4 +1,7 @@
 //! After one visit the page opens without its server, an update takes over whole or not at all, and the page can be installed.
+//!
+//! Without its server, the page and the browser's check for a new service worker log failed requests at any time. So these tests end with
+//! `close_despite_console`.
 
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -156,8 +159,7 @@ async fn the_page_its_lessons_and_code_work_without_the_server(kind: Kind) {
         .await;
     let sandboxed = "[...document.querySelectorAll('iframe')].map(frame => frame.contentDocument === null)";
     assert_eq!(page.js(sandboxed).await, json!([true]), "the frame has an origin of its own");
-    page.console().await; // It has the requests that failed.
-    browser.close().await;
+    browser.close_despite_console().await;
 }
 
 async fn an_update_takes_over_whole(kind: Kind) {
@@ -199,7 +201,30 @@ async fn an_update_takes_over_whole(kind: Kind) {
     assert_eq!(offline(page).await, "kept");
     let caches = page.js(CACHES).await.to_string();
     assert!(caches.contains(&name_of(site.path(), "contents")) && !caches.contains(&old_release), "{caches}");
-    page.console().await; // It has the panic, and the requests that failed.
+    browser.close_despite_console().await;
+}
+
+#[tokio::test]
+async fn a_tab_that_leaves_at_once_does_not_keep_its_release() {
+    let site = copy_of_the_page();
+    let host = serve(site.path(), 0);
+    let bench = Bench::at(format!("http://127.0.0.1:{}/", host.port()));
+    let browser = bench.open().await;
+    let page = &browser.page;
+    assert_eq!(offline(page).await, "kept");
+    let old_release = name_of(site.path(), "contents");
+
+    // This visit ends before the page reports to its service worker, however slow the test is.
+    let silent = "if (location.search.includes('short')) ServiceWorker.prototype.postMessage = () => {}";
+    page.devtools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": silent })).await;
+    page.goto(&format!("{}&short", bench.free_play())).await;
+    page.ready().await;
+
+    release_next(site.path());
+    page.goto(&bench.free_play()).await;
+    assert_eq!(offline(page).await, "kept");
+    let caches = page.js(CACHES).await.to_string();
+    assert!(!caches.contains(&old_release), "{caches}");
     browser.close().await;
 }
 
@@ -259,8 +284,7 @@ async fn another_program_on_the_port_is_shown_and_another_copy_stays() {
     drop(host);
     page.goto(&format!("{}second/?free-play", bench.url())).await;
     page.ready().await;
-    page.console().await; // It has the requests that failed.
-    browser.close().await;
+    browser.close_despite_console().await;
 }
 
 /// Chromium finds `school.localhost` on this machine and trusts it like https. The service worker takes it for a server far away.
@@ -294,8 +318,7 @@ async fn a_login_page_a_missing_page_and_a_silent_network_cost_nothing() {
     page.reload().await;
     page.ready().await;
     assert_eq!(page.js(texts).await, before);
-    page.console().await; // It has the requests that failed.
-    browser.close().await;
+    browser.close_despite_console().await;
 }
 
 #[tokio::test]
@@ -320,8 +343,7 @@ async fn without_room_for_an_update_it_runs_from_the_server_and_the_old_release_
     page.reload().await;
     page.ready().await;
     assert_eq!(is_next(page).await, json!([false, false]));
-    page.console().await; // It has the requests that failed.
-    browser.close().await;
+    browser.close_despite_console().await;
 }
 
 #[tokio::test]
@@ -341,8 +363,7 @@ async fn an_edit_of_a_built_in_lesson_is_kept_at_the_first_visit() {
     page.switch_to(app).await;
     drop(host);
     assert_eq!(text_of(page, "keys").await, lesson("Keys, my way"));
-    page.console().await; // It has the requests that failed.
-    browser.close().await;
+    browser.close_despite_console().await;
 }
 
 /// The text of a built-in lesson, as the page gets it.
@@ -382,8 +403,7 @@ async fn an_update_keeps_an_edit_and_does_not_wait_for_a_lesson_or_a_code_file()
     drop(host);
     assert_eq!(is_next(page).await, json!([true, true]));
     assert_eq!(text_of(page, "gossip").await, edit);
-    page.console().await; // It has the requests that failed.
-    browser.close().await;
+    browser.close_despite_console().await;
 }
 
 #[tokio::test]

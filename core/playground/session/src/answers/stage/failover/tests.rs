@@ -327,12 +327,11 @@ fn compare(world: &World, election: &Election, trace: &[Traced], context: &str) 
 
 #[test]
 fn votes_and_times_equal_the_trace_in_sweep_seeds() {
-    let count = std::env::var("VITRINE_SEEDS").map_or(30, |count| count.parse().unwrap());
-    let seeds = vitrine_launch::sample((0..count).map(|at: u64| at % 5 * 10_000_000 + at / 5), 3);
+    let seeds: usize = std::env::var("VITRINE_SEEDS").map_or(30, |count| count.parse().unwrap());
     let mut in_clusters = 0;
     let mut by_sentinels = 0;
     let mut votes = 0;
-    for &seed in &seeds {
+    for seed in (0..seeds as u64).map(|at| at % 5 * 10_000_000 + at / 5) {
         let case = RandomTest::draw(seed, 1);
         let mut world = World::new(case.setup.clone()).unwrap();
         let classes = [TraceClass::Opinion, TraceClass::Vote, TraceClass::Role];
@@ -364,7 +363,7 @@ fn votes_and_times_equal_the_trace_in_sweep_seeds() {
     }
 
     println!("compared {in_clusters} failovers in clusters, {by_sentinels} by Sentinels, and {votes} votes");
-    assert!(in_clusters.min(by_sentinels) >= seeds.len() / 5 && votes >= seeds.len());
+    assert!(in_clusters.min(by_sentinels) >= seeds / 5 && votes >= seeds);
 }
 
 #[test]

@@ -242,13 +242,9 @@ fn compare_with_restart(world: &World, index: NodeId, compared: &mut Compared) {
 }
 
 #[test]
-fn a_restart_loads_what_the_view_says_in_sweep_seeds() {
+fn a_restart_loads_what_the_view_says_in_100_sweep_seeds() {
     let mut compared = Compared::default();
-    let seeds = vitrine_launch::sample(
-        (0..5).flat_map(|family| (0..20).map(move |seed| family * 10_000_000 + seed)),
-        7,
-    );
-    for &seed in &seeds {
+    for seed in (0..5).flat_map(|family| (0..20).map(move |seed| family * 10_000_000 + seed)) {
         let mut case = RandomTest::draw(seed, 1);
         case.until_us -= 45_000_000;
         let mut world = World::new(case.setup.clone()).unwrap();
@@ -261,13 +257,9 @@ fn a_restart_loads_what_the_view_says_in_sweep_seeds() {
         }
     }
     println!("{compared:?}");
-    let runs = seeds.len();
-    assert!(compared.not_started < runs * 2 / 5, "{compared:?}");
+    assert!(compared.not_started < 40, "{compared:?}");
     assert!(
-        compared.aof > runs
-            && compared.rdb > runs / 5
-            && compared.nothing > runs / 20
-            && compared.values > runs,
+        compared.aof > 100 && compared.rdb > 20 && compared.nothing > 5 && compared.values > 100,
         "{compared:?}"
     );
 }
