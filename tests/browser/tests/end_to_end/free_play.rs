@@ -200,29 +200,6 @@ async fn labels_stay_legible_with_all_panels(page: &Page) {
 }
 
 #[tokio::test]
-async fn a_random_walk_keeps_the_diagram_large_the_controls_few_and_the_text_legible() {
-    let mut problems = Vec::new();
-    for (seed, size) in [(1, (1280, 720)), (2, (1440, 900))] {
-        let bench = Bench::for_panels();
-        let browser = open(&bench).await;
-        let page = &browser.page;
-        resize(page, size).await;
-        // A new setup takes its seed from Math.random.
-        page.js("Math.random = () => 0.5, vitrine.reset({ seed: 7 }).then(() => vitrine.ready()).then(() => vitrine.pause())").await;
-        page.js(&format!("void (window.walk = ({})({seed}))", include_str!("walk.js"))).await;
-        let step = format!("[await walk.click(), walk.problems().concat({LEGIBLE})]");
-        for number in 1..=200 {
-            let found = page.js(&step).await;
-            if found[1] != json!([]) {
-                problems.push(format!("{size:?}, click {number} on {}: {}", found[0], found[1]));
-            }
-        }
-        browser.close().await;
-    }
-    assert!(problems.is_empty(), "{}", problems.join("\n"));
-}
-
-#[tokio::test]
 async fn four_clicks_lose_writes() {
     let bench = Bench::for_panels();
     let browser = bench.open_with(Options { welcome: true, ..Options::default() }).await;

@@ -64,3 +64,4 @@ mod time;
 mod touch;
 mod truth;
 mod typing;
+mod walk;
