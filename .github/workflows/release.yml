@@ -149,6 +149,12 @@ jobs:
       - name: Check that the packaged crates build
         # Cargo skips the crates with `publish = false`.
         run: cargo publish --locked --workspace --dry-run
+      # Here, so that no build script runs beside the token.
+      - run: cargo build --locked --package xtask
+      - name: Check that the tag names this version
+        # Publishing skips a version that is already there, so it would pass without uploading anything.
+        if: github.event_name == 'push'
+        run: grep --line-regexp --fixed-strings "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - if: github.event_name == 'push' && env.HAS_TOKEN == 'true'
         env:
           CARGO_REGISTRY_TOKEN: ${{ secrets.CARGO_REGISTRY_TOKEN }}

@@ -20,7 +20,7 @@ const CRATES: [&str; 9] = [
     "vitrine-test",
 ];
 
-/// The pause after the registry has refused a crate for its rate limit.
+/// The pause before a crate is offered again.
 const PAUSE: Duration = Duration::from_secs(120);
 /// How often one crate is offered. The pauses add up to twice the limit's ten minutes.
 const ATTEMPTS_MAX: u32 = 11;
@@ -30,18 +30,21 @@ const ATTEMPTS_MAX: u32 = 11;
 enum Outcome {
     /// The registry has this version, since now or earlier.
     Published,
-    RateLimited,
+    /// The rate limit has refused it, or the index does not yet list a crate that it depends on.
+    TooEarly,
     Failed,
 }
 
 impl Outcome {
     /// Cargo exits with the same status after every error, so only its message tells them apart.
     fn of_error(message: &str) -> Outcome {
+        let says_any = |texts: &[&str]| texts.iter().any(|text| message.contains(text));
         // The first is cargo's own check of the index. The second comes from crates.io, if the index lags.
-        if message.contains("already exists on") || message.contains("is already uploaded") {
+        if says_any(&["already exists on", "is already uploaded"]) {
             Outcome::Published
-        } else if message.contains("status 429") || message.contains("got 429") {
-            Outcome::RateLimited
+        } else if says_any(&["status 429", "got 429", "package named `vitrine-", "the requirement `vitrine-"])
+        {
+            Outcome::TooEarly
         } else {
             Outcome::Failed
         }
@@ -49,6 +52,9 @@ impl Outcome {
 }
 
 pub fn run(options: &[&str]) -> Result<()> {
+    if options.iter().any(|option| matches!(*option, "--dry-run" | "-n")) {
+        bail!("each crate needs the earlier ones in the registry: use `cargo publish --workspace --dry-run`");
+    }
     publish_all(|name| publish(name, options), || std::thread::sleep(PAUSE))
 }
 
@@ -59,11 +65,11 @@ fn publish_all(mut publish: impl FnMut(&str) -> Result<Outcome>, mut pause: impl
             match publish(name)? {
                 Outcome::Published => break,
                 Outcome::Failed => bail!("{name} was not published: see cargo's message above. {RESUME}"),
-                Outcome::RateLimited if attempt == ATTEMPTS_MAX => {
-                    bail!("the registry's rate limit still refuses {name}. {RESUME}")
+                Outcome::TooEarly if attempt == ATTEMPTS_MAX => {
+                    bail!("the registry still does not take {name}. {RESUME}")
                 }
-                Outcome::RateLimited => {
-                    progress::note(&format!("{name}: waiting {} s for the rate limit …", PAUSE.as_secs()));
+                Outcome::TooEarly => {
+                    progress::note(&format!("{name}: waiting {} s for the registry …", PAUSE.as_secs()));
                     pause();
                 }
             }
@@ -79,8 +85,11 @@ fn publish(name: &str, options: &[&str]) -> Result<Outcome> {
     let output = cargo.output().context("cannot start cargo")?;
 
     let message = String::from_utf8_lossy(&output.stderr);
-    progress::say(message.trim_end());
-    Ok(if output.status.success() { Outcome::Published } else { Outcome::of_error(&message) })
+    let outcome = if output.status.success() { Outcome::Published } else { Outcome::of_error(&message) };
+    if outcome != Outcome::Published {
+        progress::say(message.trim_end());
+    }
+    Ok(outcome)
 }
 
 #[cfg(test)]
@@ -96,7 +105,7 @@ mod tests {
         let mut uploaded = Vec::new();
         let registry = |name: &str| {
             if uploaded.len() as u64 >= 5 + waited.get().as_secs() / 600 {
-                return Ok(Outcome::RateLimited);
+                return Ok(Outcome::TooEarly);
             }
             uploaded.push(name.to_owned());
             Ok(Outcome::Published)
@@ -109,7 +118,7 @@ mod tests {
 
     #[test]
     fn an_error_stops_at_once_and_a_lasting_limit_in_the_end() {
-        for (outcome, expected_pauses) in [(Outcome::Failed, 0), (Outcome::RateLimited, ATTEMPTS_MAX - 1)] {
+        for (outcome, expected_pauses) in [(Outcome::Failed, 0), (Outcome::TooEarly, ATTEMPTS_MAX - 1)] {
             let mut pauses = 0;
             let registry = |name: &str| Ok(if name == "vitrine-node" { outcome } else { Outcome::Published });
             let error = publish_all(registry, || pauses += 1).unwrap_err().to_string();
@@ -123,8 +132,10 @@ mod tests {
         for (message, outcome) in [
             ("error: crate vitrine-node@0.2.0 already exists on crates.io index", Outcome::Published),
             ("(status 400 Bad Request): crate version `0.2.0` is already uploaded", Outcome::Published),
-            ("responded with an error (status 429 Too Many Requests): You have", Outcome::RateLimited),
-            ("failed to get a 200 OK response, got 429", Outcome::RateLimited),
+            ("responded with an error (status 429 Too Many Requests): You have", Outcome::TooEarly),
+            ("failed to get a 200 OK response, got 429", Outcome::TooEarly),
+            ("no matching package named `vitrine-node` found", Outcome::TooEarly),
+            ("failed to select a version for the requirement `vitrine-node = \"=0.2.0\"`", Outcome::TooEarly),
             ("Packaged 429 files\n(status 403 Forbidden): this crate exists but you don't", Outcome::Failed),
         ] {
             assert_eq!(Outcome::of_error(message), outcome, "{message}");

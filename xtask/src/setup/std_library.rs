@@ -65,13 +65,14 @@ pub fn is_in(libdir: &Path) -> bool {
     libraries(libdir).iter().any(|path| is_of_crate(path, "std"))
 }
 
-/// Returns the libraries in a folder and below it. Where cargo puts them within its build folder depends on its version.
+/// Returns the libraries in a folder and below it. Cargo's version decides where in its build folder they are, and whether a library's
+/// metadata is only in a file beside it.
 fn libraries(dir: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for path in std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path()) {
         if path.is_dir() {
             found.extend(libraries(&path));
-        } else if path.extension().is_some_and(|ending| ending == "rlib") {
+        } else if path.extension().is_some_and(|ending| ending == "rlib" || ending == "rmeta") {
             found.push(path);
         }
     }
@@ -98,7 +99,12 @@ mod tests {
             for name in ["libstd-1a.rlib", "libstd-1a.rmeta", "std-1a.d"] {
                 std::fs::write(target.join(folder).join(name), "").unwrap();
             }
-            assert_eq!(libraries(&target), [target.join(folder).join("libstd-1a.rlib")]);
+            let mut found = libraries(&target);
+            found.sort();
+            assert_eq!(
+                found,
+                ["libstd-1a.rlib", "libstd-1a.rmeta"].map(|name| target.join(folder).join(name))
+            );
         }
     }
 

@@ -215,7 +215,9 @@ fn build_library(version: &str, libdir: &str) -> Result<()> {
     };
     let built = build.run(&scratch)?;
     // Another compiler's libraries must go; the stamp comes last, when all is whole. As root, through sudo if need be.
-    let mut script = format!("set -e; mkdir -p '{libdir}'; rm -f '{libdir}'/*.rlib '{libdir}/{STAMP}'\n");
+    let mut script = format!(
+        "set -e; mkdir -p '{libdir}'; rm -f '{libdir}'/*.rlib '{libdir}'/*.rmeta '{libdir}/{STAMP}'\n"
+    );
     for path in &built {
         script.push_str(&format!("install -m 644 '{}' '{libdir}/'\n", path.display()));
     }
