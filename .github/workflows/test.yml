@@ -37,7 +37,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        layers: [lint, native, wasm smoke, python]
+        layers: [lint scripts, native long, wasm smoke, python java]
     runs-on: ubuntu-24.04
     container: &debian
       # xtask installs Firefox, WebKit and Wine only on Debian, and Debian 12 has redis-server 7.0.15.
@@ -94,7 +94,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        layers: [examples, git, firefox, webkit, oldest, systems wine]
+        layers: [exhaustive, chromium, examples, git, firefox, webkit, oldest, systems wine]
     runs-on: ubuntu-24.04
     container: *debian
     timeout-minutes: 60

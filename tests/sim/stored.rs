@@ -1,6 +1,9 @@
-//! The scenarios, saved runs, links and directives of every release still work. See tests/stored/README.md.
+//! The scenarios, saved runs, links, directives and fault search replays of every release still work. See tests/stored/README.md.
 
+use redis::TypedCommands;
 use std::path::Path;
+use std::time::Duration;
+use vitrine::{Invariant, Search, Servers};
 use vitrine_core::sim::World;
 use vitrine_core::sim::language::Scenario;
 use vitrine_core::sim::testbed::{Options, Shape, Testbed};
@@ -142,4 +145,31 @@ fn every_directive_is_still_known() {
         let (version, names) = section.split_once('\n').unwrap();
         assert_known(Options::new(Shape::Single).with_version(version.parse().unwrap()), names);
     }
+}
+
+/// Users copy a `replay` call and the IDs of accepted failures from a fault search's report into their tests.
+#[test]
+fn a_stored_replay_repeats_its_failure_and_the_stored_ids_accept_it() -> vitrine::Result<()> {
+    let order = |search: &Search| {
+        let workload = |servers: &Servers| {
+            let mut redis = servers.connect().with_timeout(Duration::from_millis(500));
+            for order in 0..5 {
+                while redis.sadd("orders", order).is_err() {
+                    servers.sleep(Duration::from_secs(1));
+                }
+                servers.sleep(Duration::from_millis(100));
+            }
+            Ok(())
+        };
+        search.run(workload, |servers, ()| match servers.connect().scard("orders")? {
+            5 => Ok(()),
+            count => Err(vitrine::Error::new(format!("only {count} orders are left"))),
+        })
+    };
+
+    let search = Servers::single().search().invariants([Invariant::NoLostWrites]);
+    let replay = search.replay(7, ["at 250ms crash redis for 2s"]);
+    let report = order(&replay).unwrap_err().to_string();
+    assert!(report.contains("orders are left"), "{report}");
+    order(&replay.expected(["invariant-caac5e: lost(no-files)", "no-lost-writes: lost(no-files)"]))
 }

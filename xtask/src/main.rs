@@ -49,7 +49,7 @@ cargo xtask <command>
   test quick            format, clippy and the unit tests; needs nothing but Rust
   test [--rest | --all | layer …]
                         the layers native, wasm and smoke. --rest runs the rest of the gate instead: lint, long, scripts,
-                        page, browser, python and languages. --all runs both, and exhaustive, chromium, examples, git,
+                        page, browser, python and java. --all runs both, and exhaustive, chromium, examples, git,
                         firefox, webkit, oldest, systems and wine.
                         For CI: --strict fails if a step is not run; --prebuilt tests what `package` built earlier
   format                run rustfmt on every source file

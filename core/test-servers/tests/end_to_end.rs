@@ -1,6 +1,6 @@
 //! The program as tests in other languages use it, and the manual's examples for it, each in a new folder.
 //!
-//! `cargo xtask test python languages examples` installs what the examples need, and passes it in the variables that these tests name.
+//! `cargo xtask test python java examples` installs what the examples need, and passes it in the variables that these tests name.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -65,7 +65,7 @@ fn fails_only_with_a_lost_write(
 
 fn variable(name: &str) -> OsString {
     std::env::var_os(name)
-        .unwrap_or_else(|| panic!("{name} is not set: run `cargo xtask test python languages examples`"))
+        .unwrap_or_else(|| panic!("{name} is not set: run `cargo xtask test python java examples`"))
 }
 
 /// Returns `PATH` with the folder of `vitrine-servers` in front.
@@ -177,7 +177,7 @@ fn the_wheel_runs_the_example_and_the_plugins_tests() {
 
 /// With `GO111MODULE=off`, go-redis must be in `GOPATH`. Otherwise the test downloads its current version.
 #[test]
-#[ignore = "needs Go and go-redis: run `cargo xtask test languages`"]
+#[ignore = "needs Go and go-redis: run `cargo xtask test examples`"]
 fn the_example_in_go_fails_when_a_write_is_lost() {
     let go_test = |code: &str, folder: &Path, filter: &str| {
         // Without modules, Go resolves the suffix /v9 only for a package that is in GOPATH and has a go.mod.
@@ -228,7 +228,7 @@ fn the_example_in_java_with_jedis_fails_when_a_write_is_lost() {
 
 /// For machines that cannot get Jedis. It checks everything in the example except how Jedis behaves.
 #[test]
-#[ignore = "needs Java, JUnit and org.json: run `cargo xtask test languages`"]
+#[ignore = "needs Java, JUnit and org.json: run `cargo xtask test java`"]
 fn the_example_in_java_with_a_stub_fails_when_a_write_is_lost() {
     test_java(Some(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/jedis-stub")));
 }

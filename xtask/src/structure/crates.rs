@@ -35,7 +35,8 @@ const RULES: [Rule; 22] = [
     ("core/tools/oncall", &["core", "report", "import", "experiment", "failures", "protocol"], BROWSER),
     (
         "core/playground/session",
-        &["json", "core", "report", "import", "machine", "shell", "kubernetes", "protocol"],
+        // Only its feature `testing` has the last one.
+        &["json", "core", "report", "import", "machine", "shell", "kubernetes", "protocol", "launch"],
         BROWSER,
     ),
     (

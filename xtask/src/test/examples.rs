@@ -19,18 +19,18 @@ impl Steps<'_> {
         });
     }
 
-    pub fn languages(&mut self) {
+    pub fn java(&mut self) {
+        let java = languages::java_without_jedis();
+        self.example("the Java example with a stub of Jedis", "java_with_a_stub", java);
+    }
+
+    /// The examples that compile the engine again, or whose libraries not every machine can get.
+    pub fn examples(&mut self) {
         self.example("the Go example", "go", languages::go());
         match crate::bench::clients::go(&["vet"]) {
             Ok(vet) => self.step("go vet", |_| run_step("go vet", 5, "See its output above.", vet)),
             Err(why) => self.skip("go vet", &format!("{why:#}")),
         }
-        let java = languages::java_without_jedis();
-        self.example("the Java example with a stub of Jedis", "java_with_a_stub", java);
-    }
-
-    /// The examples that compile the engine again, or need Maven Central.
-    pub fn examples(&mut self) {
         let rust = format!("{EXAMPLES}rust_");
         self.tests("the example of vitrine-core", |tools| end_to_end::jobs(tools, &[&rust], &[]));
         self.example("the Java example with Jedis", "java_with_jedis", languages::java_with_jedis());

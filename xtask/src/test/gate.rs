@@ -1,28 +1,33 @@
-//! Which tests the gate runs beyond `cargo xtask test`. Each entry selects the tests whose names contain it.
+//! Which tests the gate runs beyond `cargo xtask test`. An entry selects the tests whose names contain it.
 
 use super::pool::TestResult;
 use super::steps::Steps;
 use anyhow::ensure;
 
-/// The native tests that `cargo xtask test` leaves out, because they take several seconds and have no cases to sample.
+/// The packages whose tests `cargo xtask test` leaves out, by their folders. Most of those tests run a whole audit, runbook or incident.
+pub const LONG_PACKAGES: &[&str] =
+    &["core/cli", "core/tools/audit", "core/tools/oncall", "core/tools/runbook"];
+
+/// The other native tests that it leaves out, because they take several seconds and have no cases to sample.
 pub const LONG: &[&str] = &[
     // The course and the page
     "lessons::every_lesson_can_be_done_to_its_end",
     "panels::faults::quick::tests::isolating_the_master_loses_writes_wherever_failover_is_automatic",
+    // The simulator
+    "planted::the_sweep_finds_",
     // The session
     "answers::compare::tests::other_options_are_tried_against_the_same_fault",
     "answers::outcome::tests::agreement::",
+    "answers::stage::failover::tests::votes_and_times_equal_the_trace_in_sweep_seeds",
+    "answers::stage::storage::tests::a_restart_loads_what_the_view_says_in_100_sweep_seeds",
     "engine::tests::code::",
     "engine::tests::examples::",
     "engine::tests::long_run::",
     "engine::tests::rehearsal::dropped_servers_join_as_a_shard_and_get_slots",
-    // The operators' tools
-    "runbook_tests::advice::",
-    "runbook_tests::cases::",
 ];
 
 /// In Chromium, one journey for each job of a user.
-const JOURNEYS: [&str; 17] = [
+const JOURNEYS: &[&str] = &[
     // Play
     "first_visit::one_click_shows_the_loss_within_15_seconds",
     "outcome::a_write_is_lost_in_three_clicks_rewound_in_one_and_compared_in_two",
@@ -39,6 +44,7 @@ const JOURNEYS: [&str; 17] = [
     "offline::chromium::the_page_its_lessons_and_code_work_without_the_server",
     // Test
     "package::the_archive_installs_and_its_tests_pass",
+    "it_does_what_the_npm_package_does",
     "failed_test::the_page_shows_the_name_the_line_and_the_commands",
     "scripting::the_example_of_the_guide_runs_and_each_method_exists",
     // Operate
@@ -47,8 +53,9 @@ const JOURNEYS: [&str; 17] = [
 ];
 
 /// What the browser stores must not be lost.
-const STORAGE: [&str; 12] = [
+const STORAGE: &[&str] = &[
     "backups::",
+    "code::a_draft_outlives_an_example_a_travel_and_a_reload",
     "drafts::",
     "keeping::",
     "returning::",
@@ -62,19 +69,21 @@ const STORAGE: [&str; 12] = [
     "teaching::homework_from_an_earlier_release_is_graded_by_its_own_text",
 ];
 
-/// Short checks of the published files, which any change to the code can break.
-const BUILD: [&str; 6] = [
+/// Short checks of the published page that a change to any part of it can break.
+const BUILD: &[&str] = &[
     "download::the_first_visit_and_each_program_are_within_their_budgets",
     "download::a_first_visit_needs_no_part_before_the_cluster_serves",
     "release::names_carry_the_hash_of_the_content",
     "release::only_the_worker_has_the_engine",
+    "safety::hostile_names_and_values_are_text_wherever_they_are_shown",
+    "safety::nothing_is_asked_of_another_site_and_the_policy_would_stop_it",
     "same_run::",
     "site::",
 ];
 
 /// Returns the gate's tests in Chromium. The layer `chromium` of the release check runs all others.
 pub fn in_chromium() -> Vec<&'static str> {
-    [&JOURNEYS[..], &STORAGE, &BUILD].concat()
+    [JOURNEYS, STORAGE, BUILD].concat()
 }
 
 impl Steps<'_> {

@@ -144,7 +144,10 @@ impl Steps<'_> {
 
         let programs = native_tests(compiled);
         let without_long = Vec::from_iter(gate::LONG.iter().flat_map(|name| ["--skip", name]));
-        self.tests("native tests", |tools| Ok(jobs(&programs, tools, &without_long)));
+        let short = programs.iter().filter(|program| !is_long(program));
+        self.tests("native tests", |tools| {
+            Ok(short.map(|program| program.job(tools, &without_long)).collect())
+        });
         self.step("documentation tests", |_| {
             let mut cargo = native_cargo("test");
             // With the root package, the libraries have the features that they were compiled with.
@@ -160,7 +163,8 @@ impl Steps<'_> {
     pub fn long(&mut self) {
         let Some(build) = self.produce("compile the long tests", |_| programs::all()) else { return };
         let programs = native_tests(build.into_programs());
-        self.tests("long tests", |tools| Ok(jobs(&programs, tools, gate::LONG)));
+        let filter = |program| if is_long(program) { &[] } else { gate::LONG };
+        self.tests("long tests", |tools| Ok(programs.iter().map(|it| it.job(tools, filter(it))).collect()));
         self.all_have_run("long tests", gate::LONG);
 
         let name = "tests beside a real redis-server";
@@ -288,6 +292,10 @@ fn native_tests(mut programs: Vec<Program>) -> Vec<Program> {
     programs.retain(|program| program.is_test && program.name != programs::END_TO_END);
     programs.sort_by_cached_key(|program| Reverse(program.path.metadata().map_or(0, |file| file.len())));
     programs
+}
+
+fn is_long(program: &Program) -> bool {
+    gate::LONG_PACKAGES.iter().any(|folder| program.folder.ends_with(folder))
 }
 
 fn jobs(programs: &[Program], tools: &Tools, args: &[&str]) -> Vec<Job> {

@@ -28,7 +28,7 @@ const QUICK: [&str; 2] = ["lint", "unit"];
 /// Without arguments.
 const USUAL: [&str; 3] = ["native", "wasm", "smoke"];
 /// `--rest`: the rest of the *gate*, which every commit must pass.
-const REST: [&str; 7] = ["lint", "long", "scripts", "page", "browser", "python", "languages"];
+const REST: [&str; 7] = ["lint", "long", "scripts", "page", "browser", "python", "java"];
 /// What `--all`, the *release check*, adds to the gate.
 const RELEASE: [&str; 9] =
     ["exhaustive", "chromium", "examples", "git", "firefox", "webkit", "oldest", "systems", "wine"];
@@ -81,7 +81,7 @@ impl<'a> Plan<'a> {
         Needs {
             page: self.has_any(&["page"]),
             node: self.has_any(&["page", "native", "long", "exhaustive", "scripts", "smoke"])
-                || self.has_any(&["python", "languages", "examples"]),
+                || self.has_any(&["python", "java", "examples"]),
             wasm_tests: self.has_any(&["wasm"]),
             // One test in Firefox continues what Chromium saved.
             browser: self.has_any(&["wasm", "smoke", "browser", "chromium", "git", "firefox", "webkit"]),
@@ -114,7 +114,7 @@ pub fn run(args: &[&str]) -> Result<()> {
         // Now, because apt may ask for a password, and both lanes need the compiler. The layer itself says what is missing.
         let _ = (wine::ensure(), cross_rust::ensure());
     }
-    if plan.has_any(&["languages"]) {
+    if plan.has_any(&["java"]) {
         // Also now, because of apt.
         let _ = setup::languages::java_without_jedis();
     }
@@ -130,7 +130,7 @@ pub fn run(args: &[&str]) -> Result<()> {
         ("long", |it| it.long()),
         ("exhaustive", |it| it.exhaustive()),
         ("python", |it| it.python()),
-        ("languages", |it| it.languages()),
+        ("java", |it| it.java()),
         ("examples", |it| it.examples()),
         ("oldest", |it| it.oldest()),
         ("systems", |it| it.systems()),

@@ -75,6 +75,7 @@ fn a_pass_on_an_inferred_model_names_the_missing_fixes() {
     let model = &json["results"][0]["oldModel"];
     assert_eq!(model["number"], 1);
     assert_eq!(model["missingFixes"].as_array().unwrap().len(), Fix::ALL.len());
+    assert!(["name", "about"].iter().all(|field| model["missingFixes"][0][field].is_string()), "{model}");
     assert!(json["results"][1]["oldModel"].is_null());
 }
 

@@ -40,6 +40,7 @@ fn print_shows_replies_and_figures() {
     assert!((2_900_000..4_500_000).contains(&values[6].as_u64().unwrap()), "{values:?}");
     assert!(values[7].as_u64().unwrap() > 0);
     assert_eq!((&printed[0]["line"], &report["passed"]), (&json!(4), &json!(1)));
+    assert!(printed[0].get("why").is_some(), "{printed:?}");
 }
 
 #[test]

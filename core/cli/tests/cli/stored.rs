@@ -73,7 +73,7 @@ fn the_option_and_vitrine_toml_accept_every_finding_id() {
 
 #[test]
 fn every_key_of_vitrine_toml_has_its_effect() {
-    let policy = read("c3b4b3b/vitrine.toml");
+    let policy = read("c3b4b3b/project/vitrine.toml");
     let setups = ["compose.yaml", "sessions/compose.yaml", "dev/compose.yaml", "old/compose.yaml"];
     let mut files = Vec::from(setups.map(|name| (name, WITHOUT_VOLUME)));
     files.push(("vitrine.toml", policy.as_bytes()));
@@ -106,13 +106,16 @@ fn json_reports_keep_their_fields() {
 
 #[test]
 fn snapshots_open_with_all_their_servers() {
-    for (name, version) in
-        [("redis-7.0-sentinel", "Redis 7.0"), ("redis-8-cluster", "Redis 8"), ("valkey-9-pair", "Valkey 9")]
-    {
-        let file = format!("{name}.txt");
-        let report = vitrine(path("c3b4b3b/snapshots"), &format!("{AUDIT} {file}")).json();
+    for (name, version, count) in [
+        ("redis-7.0-sentinel", "Redis 7.0", 6),
+        ("redis-8-cluster", "Redis 8", 6),
+        ("valkey-9-pair", "Valkey 9", 2),
+    ] {
+        let report = vitrine(path("c3b4b3b/snapshots"), &format!("{AUDIT} {name}.txt")).json();
         let result = &report["results"][0];
         assert!(result["version"].as_str().unwrap().starts_with(version), "{result:#}");
-        assert_ne!(result["verdict"], "invalid", "{result:#}");
+        let targets = result["report"]["targets"].as_array().unwrap();
+        let servers = targets.iter().filter(|target| target["kind"] == "node");
+        assert_eq!(servers.count(), count, "{targets:#?}");
     }
 }

@@ -29,6 +29,7 @@ fn run(folder: &Path, program: &str, args: &[&str]) {
     command.args(args).current_dir(folder).env("VITRINE_PACKAGE", root().join("package"));
     // npm's clone builds in a folder of its own. In ours it would make cargo compile these tests again.
     command.env_remove("CARGO_TARGET_DIR");
+    command.env("NODE_OPTIONS", format!("--require {:?}", root().join("tests/package/optimize-late.cjs")));
     let output = command.output().unwrap_or_else(|why| panic!("{program} does not start: {why}"));
     let said = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let (out, err) = (said(&output.stdout), said(&output.stderr));

@@ -112,7 +112,7 @@ async fn links_that_only_the_page_can_read_open() {
     };
 
     open("lesson").await;
-    page.find(".card--lesson [data-meaning]").await;
+    says(page, ".offer", "A server forgets").await;
     open("incident").await;
     page.find("#oc-name").await;
     open("instant").await;
@@ -120,7 +120,7 @@ async fn links_that_only_the_page_can_read_open() {
     open("failed-test").await;
     page.terminal_shows("first.test.mjs:13").await;
     open("figure").await;
-    says(page, "body", "What a power loss costs").await;
+    says(page, ".figure", "What a power loss costs").await;
     open("audit").await;
     page.find("#audit-save").await;
     browser.close().await;
