@@ -14,7 +14,10 @@ pub const LONG: &[&str] = &[
     "lessons::every_lesson_can_be_done_to_its_end",
     "panels::faults::quick::tests::isolating_the_master_loses_writes_wherever_failover_is_automatic",
     // The simulator
+    "compare::tests::accuracy::",
+    "evidence::fault_table::no_condition_passes_right_after_a_fault_that_makes_it_false",
     "planted::the_sweep_finds_",
+    "sweep::what_a_lying_disk_loses_is_found_and_made_small",
     // The session
     "answers::compare::tests::other_options_are_tried_against_the_same_fault",
     "answers::outcome::tests::agreement::",
